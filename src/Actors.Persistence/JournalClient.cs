@@ -342,7 +342,9 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
             parts.Write(command);
         }
 
-        return (await AskAsync(left => group.SubmitAsync(command.Memory, timeout: left), isRead: false).ConfigureAwait(false)).Payload;
+        var reply = await AskAsync(left => group.SubmitAsync(command.Memory, timeout: left), isRead: false).ConfigureAwait(false);
+        Batches.SyncsSlowly = reply.SyncsSlowly;
+        return reply.Payload;
     }
 
     private async Task<ReadOnlyMemory<byte>> QueryAsync(ByteWriter query) => (await AskAsync(left => group.QueryAsync(query.Memory, timeout: left), isRead: true).ConfigureAwait(false)).Payload;

@@ -20,7 +20,7 @@ namespace Actors.Persistence;
 /// </para>
 /// </remarks>
 [StateMachineName(MachineNames.Journal)]
-internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, IKeepsDeletedData, INeedsNoGuard
+internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, IKeepsDeletedData, INeedsNoGuard, IPrefetches
 {
     public const int SecondLevel = 2;
     public const int ThirdLevel = 3;
@@ -146,6 +146,19 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
 
         reply.Write(answer.Written);
     }
+
+    public QueryReads ReadsOf(ReadOnlySpan<byte> query) => (JournalRequest)(query.IsEmpty ? 0 : query[0]) switch
+    {
+        JournalRequest.ReadHighest or JournalRequest.ReadEvents => QueryReads.Lookup,
+        JournalRequest.ReadSnapshot or JournalRequest.ReadPart => QueryReads.Lookup,
+        JournalRequest.ReadAll or JournalRequest.ReadSlice or JournalRequest.ReadIds => QueryReads.Scan,
+        JournalRequest.ListIds or JournalRequest.ListSnapshots => QueryReads.Scan,
+        _ => QueryReads.InPlace,        // a few rows that all the others use too
+    };
+
+    // These queries use no field.
+    public Prefetch PrefetchOf(ReadOnlyMemory<byte> query, IStateReader state) =>
+        stored => Query(query.Span, stored, new ArrayBufferWriter<byte>());
 
     /// <summary>Readers may have seen the places of lost events. So revisions jump as after a restore, and places follow.</summary>
     public void OnAcceptedLoss(ApplyContext context)
@@ -311,6 +324,8 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
         var (page, seen) = (new ByteWriter(), Math.Max(after, to));
         var runs = new Dictionary<byte[], EventRows>(BytesComparer.Instance);      // a page often has several events of one run
         var wasAlone = false;       // most events of a list are stored alike
+        var prefetch = state is StoredRows ahead ? new EventPrefetch(ahead, PageBytes) : null;
+        var lookupsLeft = prefetch is not null || state.IsPrefetched ? EventPrefetch.MaxEvents : int.MaxValue;
         var live = EventLists.Between(state, tag, after, to);
         foreach (var listed in owner is null ? live : KeptEvents.Merge(live, state, owner, after, to))
         {
@@ -321,6 +336,18 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
                     continue;
                 seen = place;
                 break;
+            }
+
+            if (lookupsLeft-- == 0)
+            {
+                seen = place - 1;
+                break;
+            }
+
+            if (prefetch is not null)
+            {
+                prefetch.Add(listed);
+                continue;
             }
 
             var key = id.ToArray();

@@ -11,6 +11,9 @@ public static class ActorsConfig
     /// <summary>The dispatcher of the actor that waits for the disk.</summary>
     internal const string StoreDispatcher = "actors.store-dispatcher";
 
+    /// <summary>The dispatcher of actors that wait for reads of the disk. They would hold up replicas in the thread pool.</summary>
+    internal const string ReadDispatcher = "actors.read-dispatcher";
+
     /// <summary>The dispatcher of replicas and participants, which run state machines of the application.</summary>
     internal const string ReplicaDispatcher = "actors.replica-dispatcher";
 

@@ -1,12 +1,16 @@
 using System.Diagnostics;
 using Actors.Replication;
+using Actors.Replication.Client;
 using Actors.Replication.Operations;
 using Actors.Wire;
 
 namespace Actors.Persistence;
 
 /// <summary>Sends the writes of many actors as one command. Each write has its own answer.</summary>
-/// <remarks>A write waits only while others are in flight, and until as many wait as fly. So a single actor never waits.</remarks>
+/// <remarks>
+/// A write waits only while others are in flight, and until as many wait as fly. So a single actor never waits. With slow syncs, a
+/// small part of that number is enough, because each wait could miss a sync.
+/// </remarks>
 internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> submit, TimeProvider time)
 {
     private const int MaxWrites = 120;
@@ -27,6 +31,11 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
     private int _flying;
     private long? _refusedAt;
 
+    /// <inheritdoc cref="GroupReply.SyncsSlowly"/>
+    public bool SyncsSlowly { get; set; }
+
+    private int Enough => Math.Min(SyncsSlowly ? _flying / GroupClient.PartsWithSlowSyncs : _flying, MaxWrites);
+
     /// <param name="command">A whole <see cref="JournalRequest.Write"/>.</param>
     /// <returns>The answer to that command.</returns>
     public Task<ReadOnlyMemory<byte>> SubmitAsync(string id, ByteWriter command)
@@ -38,7 +47,7 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
                 Send();
             _waiting.Add(write);
             _bytes += command.Length;
-            if (_waiting.Count >= Math.Min(_flying, MaxWrites) || (_refusedAt is { } then && time.GetElapsedTime(then) < Pause))
+            if (_waiting.Count >= Enough || (_refusedAt is { } then && time.GetElapsedTime(then) < Pause))
                 Send();
             else
                 _timer ??= time.CreateTimer(_ => Flush(), null, Linger, Timeout.InfiniteTimeSpan);
@@ -110,7 +119,7 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
                 return;
             }
 
-            if (_flying == 0)
+            if (_flying == 0 || SyncsSlowly)
                 Send();
         }
 

@@ -14,6 +14,7 @@ public sealed class SimDisk
     private readonly Queue<int> _unsynced = [];             // the number of undo records of each unsynced write set
     private readonly Queue<(long At, long Writes)> _syncs = [];     // syncs that were not finished at the last check
     private readonly Queue<(long Ends, long Takes)> _latest = [];
+    private readonly HashSet<byte[]> _cached = new(BytesComparer.Instance);
     private SimStore? _open;
     private long _writes;
     private long _stalledUntil;
@@ -47,6 +48,9 @@ public sealed class SimDisk
 
     /// <summary>The shortest time between a write and the report that the tables have it.</summary>
     internal TimeSpan InsertsTake { get; set; }
+
+    /// <summary>How long the first read of each row of the state takes from now on.</summary>
+    internal TimeSpan ColdReadsTake { get; set; }
 
     /// <summary>True when an insertion is slow as often as a sync.</summary>
     internal bool HasSlowInsertions { get; init; }
@@ -146,6 +150,13 @@ public sealed class SimDisk
     }
 
     internal byte[]? Get(Table table, ReadOnlySpan<byte> key) => _tables[(int)table].Get(key);
+
+    /// <summary>Blocks the running actor, unless the row was read before.</summary>
+    internal void AwaitRow(ReadOnlySpan<byte> key)
+    {
+        if (_cached.Add(key.ToArray()))
+            _node.World.Block(ColdReadsTake.Ticks);
+    }
 
     /// <summary>The value under <paramref name="key"/> that would certainly survive a crash now.</summary>
     internal byte[]? GetDurable(Table table, byte[] key)

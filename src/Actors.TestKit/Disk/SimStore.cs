@@ -14,13 +14,17 @@ internal sealed class SimStore(SimDisk disk, NodeId node) : IStore
     public byte[]? Get(Table table, ReadOnlySpan<byte> key)
     {
         ObjectDisposedException.ThrowIf(_closed, this);
-        return disk.Get(table, key);
+        var value = disk.Get(table, key);
+        if (IsCold(table) && value is not null)
+            disk.AwaitRow(key);
+        return value;
     }
 
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(Table table, byte[] from, byte[]? to)
     {
         ObjectDisposedException.ThrowIf(_closed, this);
-        return disk.Scan(table, from, to);
+        var rows = disk.Scan(table, from, to);
+        return IsCold(table) ? rows.Select(Awaited) : rows;
     }
 
     public long EstimateBytes(Table table, byte[] from, byte[] to) =>
@@ -58,4 +62,12 @@ internal sealed class SimStore(SimDisk disk, NodeId node) : IStore
     }
 
     public void Dispose() => _closed = true;
+
+    private bool IsCold(Table table) => table is Table.State && disk.ColdReadsTake > TimeSpan.Zero;
+
+    private KeyValuePair<byte[], byte[]> Awaited(KeyValuePair<byte[], byte[]> row)
+    {
+        disk.AwaitRow(row.Key);
+        return row;
+    }
 }

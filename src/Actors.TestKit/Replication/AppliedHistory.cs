@@ -119,7 +119,7 @@ internal sealed class AppliedHistory(World world, Func<long, NodeId, LogEntry?> 
             world.Fail("Applied Once", $"token {token} ran at {_tokens[token]} and at {index}");
     }
 
-    private sealed class Machine(AppliedHistory history, NodeId node, IStateMachine machine) : IStateMachine, INeedsNoGuard
+    private sealed class Machine(AppliedHistory history, NodeId node, IStateMachine machine) : IStateMachine, INeedsNoGuard, IPrefetches
     {
         public NodeId Node => node;
 
@@ -155,6 +155,10 @@ internal sealed class AppliedHistory(World world, Func<long, NodeId, LogEntry?> 
         public bool AddsData(ReadOnlySpan<byte> command) => machine.AddsData(command);
 
         public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply) => machine.Query(query, state, reply);
+
+        public QueryReads ReadsOf(ReadOnlySpan<byte> query) => (machine as IPrefetches)?.ReadsOf(query) ?? QueryReads.InPlace;
+
+        public Prefetch PrefetchOf(ReadOnlyMemory<byte> query, IStateReader state) => ((IPrefetches)machine).PrefetchOf(query, state);
     }
 
     private void Changed(byte[] key, long index, IStateMachine machine, IStateReader state)

@@ -41,6 +41,7 @@ internal static class CraqSwarm
             simulation.RunUntil(() => load.Known >= 3 * Users, TimeSpan.FromMinutes(1));
             simulation.Execute(plan);
             group.Hesitations = simulation.RandomFor("hesitations").Chance(0.3) ? 0.01 : 0;
+            group.MaybeReadCold();
             simulation.RunFor(Duration);
             simulation.RequireLinearizable(Linearizability.Check(new KeyValueModel(), load.History), mustDecide: true);
         }

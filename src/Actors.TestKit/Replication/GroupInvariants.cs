@@ -129,6 +129,9 @@ internal sealed class GroupInvariants
     /// </summary>
     public void OnHistoriesPart() => (_areTwo, Applied.IsOver) = (true, true);
 
+    /// <summary>A parked read is answered long after its confirmation. So only its value can be checked.</summary>
+    public void OnReadsMayBeParked() => _reads?.IsOff = true;
+
     /// <summary>A message leaves a node.</summary>
     public void OnMessage(ReplicationMessage message)
     {

@@ -56,6 +56,7 @@ public static class GroupSwarm
         var losses = new SwarmLosses(simulation, group);
         plan ??= options.Change(SwarmScenarios.DrawPlan(simulation, group));
         Watch(simulation, group, load);
+        group.MaybeReadCold();
         if (group.Settings.Protocol is Protocol.Chain && simulation.RandomFor("echoes").Chance(0.5))
             wiring.Observer += new RefusalEchoes(simulation).OnMessage;
         try

@@ -26,6 +26,7 @@ public sealed class SimGroup
     private readonly GroupSettings? _directory;     // null for a group that decides on its views itself
     private readonly Action<SimGroup, SimNodeContext>? _started;
     private readonly Func<SimNodeContext, int> _levelKnown;
+    private SeededRandom? _coldReads;
 
     /// <summary>Adds the nodes <c>n1</c> to <c>nN</c>, where N is the number of initial members in <paramref name="settings"/>, and starts the group on them.</summary>
     /// <param name="simulation">The simulation. It was created with options from <see cref="SimGroupOptions.Apply"/>.</param>
@@ -114,6 +115,16 @@ public sealed class SimGroup
 
     /// <summary>The share of queries during which the replica that reads by a lease stops for a while. Default 0.</summary>
     internal double Hesitations { get; set; }
+
+    /// <summary>In one run of six, many reads wait for a prefetch from now on.</summary>
+    internal void MaybeReadCold()
+    {
+        var random = _simulation.RandomFor("cold reads");
+        if (!random.Chance(1.0 / 6))
+            return;
+        _coldReads = random;
+        _invariants.OnReadsMayBeParked();
+    }
 
     /// <summary>The views that the directory has decided on. Null unless the group always gets its views from there.</summary>
     internal ViewHistory? Views => _invariants.Views?.History;
@@ -221,13 +232,24 @@ public sealed class SimGroup
         ? 3 * context.Random.NextDouble() * _settings.ElectionTimeout
         : TimeSpan.Zero;
 
+    // Some prefetches outlast an election.
+    private HesitantMachine NewMachine(SimNodeContext context) =>
+        new(_machine(), () => Hesitation(context), duration => _invariants.OnQuery(context.Id, duration))
+        {
+            IsCold = () => _coldReads?.Chance(0.3) is true,
+            WaitForDisk = () => _simulation.World.Block(_coldReads is null ? 0 : PrefetchTime(_coldReads).Ticks),
+        };
+
+    private TimeSpan PrefetchTime(SeededRandom random) =>
+        random.Between(TimeSpan.Zero, random.Chance(0.02) ? 3 * _settings.ElectionTimeout : TimeSpan.FromMilliseconds(5));
+
     private void Start(SimNodeContext context)
     {
         _invariants.OnStart(context.Node);
         IsForgotten |= _directory is null && !_settings.IsLossy && !Primary.IsNone && _nodes.TrueForAll(node => new LogOnDisk(_simulation.Node(node), new GroupKeys(_settings.Id)).Genesis is null);
         var machine = _settingsAt(context, _settings) with
         {
-            StateMachine = () => _invariants.Watched(context.Id, new HesitantMachine(_machine(), () => Hesitation(context), duration => _invariants.OnQuery(context.Id, duration))),
+            StateMachine = () => _invariants.Watched(context.Id, NewMachine(context)),
         };
         _invariants.Views?.OnStart(context.Id, machine);
         var node = Run(

@@ -126,7 +126,7 @@ internal sealed class ShardHistory(World world, ShardMap founded)
     }
 
     private sealed class Machine(ShardHistory history, GroupId group, ShardMachine shard)
-        : IStateMachine, IShardMachine, IDividedMachine, ILossAware, INeedsNoGuard
+        : IStateMachine, IShardMachine, IDividedMachine, ILossAware, INeedsNoGuard, IPrefetches
     {
         public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
         {
@@ -139,6 +139,10 @@ internal sealed class ShardHistory(World world, ShardMap founded)
         }
 
         public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply) => shard.Query(query, state, reply);
+
+        public QueryReads ReadsOf(ReadOnlySpan<byte> query) => shard.ReadsOf(query);
+
+        public Prefetch PrefetchOf(ReadOnlyMemory<byte> query, IStateReader state) => shard.PrefetchOf(query, state);
 
         public IStateMachine Inner => shard.Inner;
 

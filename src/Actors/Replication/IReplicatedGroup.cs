@@ -71,6 +71,9 @@ public readonly record struct GroupReply(Outcome Outcome, ReadOnlyMemory<byte> P
     /// <summary>True when the group is lossy, so that answered writes and the data of reads may be lost. It is also false before the first answer.</summary>
     public bool IsLossy { get; init; }
 
+    /// <summary>True when the group's syncs take so long that a write should not wait for others.</summary>
+    internal bool SyncsSlowly { get; init; }
+
     /// <summary>For <see cref="Outcome.Overloaded"/>: the time before which a retry is useless; zero when that is not known.</summary>
     public TimeSpan RetryAfter { get; init; }
 

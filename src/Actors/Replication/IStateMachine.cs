@@ -98,6 +98,9 @@ public interface IStateReader
     /// <summary>True for the part of a shard that belongs to one shard key.</summary>
     internal bool IsOfShardKey => false;
 
+    /// <summary>True in a query that follows its prefetch. See <see cref="IPrefetches"/>.</summary>
+    internal bool IsPrefetched => false;
+
     /// <summary>One value beside the keys. It is replicated, but backups and restores pass it by. Read it only behind a barrier.</summary>
     internal byte[]? Annex => throw new NotSupportedException();
 

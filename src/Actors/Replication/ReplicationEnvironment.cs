@@ -53,6 +53,8 @@ public sealed record ReplicationEnvironment
 
     internal Storage.SyncTimes Syncs { get; init; } = new();
 
+    internal StateTransfer.Downloads Downloads { get; init; } = new();
+
     /// <summary>Null where no other node would take this one's copies.</summary>
     internal Storage.DiskWatch? DiskWatch { get; init; }
 

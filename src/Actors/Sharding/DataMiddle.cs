@@ -26,6 +26,8 @@ internal static class DataMiddle
             : places.Skip(1).MinBy(place => Math.Abs(place.Before - (total / 2))).Place;
     }
 
+    public static void Prefetch(PlaceRange range, IStateReader stored) => _ = stored.Scan(range.From, range.To).Take(MostCounted).Count();
+
     private static byte[]? Estimate(PlaceRange range, PlaceOrder order, StateSpace state)
     {
         var (low, high) = (range.From, range.To ?? [.. Enumerable.Repeat(byte.MaxValue, NumberBytes)]);

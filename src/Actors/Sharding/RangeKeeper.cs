@@ -168,6 +168,21 @@ internal sealed class RangeKeeper(PlaceRange? founding, long noteBytes)
         _ => ReadKeys(read, GivenRange(read, state), state),
     });
 
+    /// <summary>The key from which a read of all keys would scan the state. Null when it needs no scan, or will be refused.</summary>
+    public byte[]? NextScan(ReadOnlySpan<byte> query)
+    {
+        try
+        {
+            var read = RangeRead.Decode(query.ToArray());
+            var from = read.From.Key.Length > 0 ? read.From.Key.ToArray() : _owner?.Move?.Range.From;
+            return from is not null && _ahead.Copy == read.After ? _ahead.NextScan(from, read.MaxBytes) : from;
+        }
+        catch (Wire.MalformedException)
+        {
+            return null;
+        }
+    }
+
     private PlaceRange GivenRange(RangeRead read, IStateReader state)
     {
         if (OwnerIn(state).Move is not { IsIncoming: false } move || move.Number != read.Number)

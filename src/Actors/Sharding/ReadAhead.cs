@@ -12,7 +12,7 @@ internal sealed class ReadAhead(long copy)
 
     private static readonly Comparer<KeyValuePair<byte[], byte[]>> ByKey = Comparer<KeyValuePair<byte[], byte[]>>.Create((a, b) => BytesComparer.Instance.Compare(a.Key, b.Key));
 
-    private readonly List<KeyValuePair<byte[], byte[]>> _pairs = [];
+    private List<KeyValuePair<byte[], byte[]>> _pairs = [];
     private byte[]? _next;      // the first key that is not in the list; null at the end of the range
 
     public long Copy => copy;
@@ -25,7 +25,7 @@ internal sealed class ReadAhead(long copy)
             var first = _pairs.BinarySearch(new(from, []), ByKey);
             if (first < 0)
             {
-                Fill(from, to, state);
+                (_pairs, _next) = Scan(from, to, state);
                 first = 0;
             }
 
@@ -37,21 +37,29 @@ internal sealed class ReadAhead(long copy)
         }
     }
 
-    private void Fill(byte[] from, byte[]? to, IStateReader state)
+    /// <summary>The key from which a page of this size would scan the state. Null when it needs no scan.</summary>
+    public byte[]? NextScan(byte[] from, int pageBytes)
     {
-        _pairs.Clear();
-        _next = null;
-        var left = Bytes;
+        var index = _pairs.BinarySearch(new(from, []), ByKey);
+        if (index < 0)
+            return from;
+        for (var left = pageBytes; left >= 0 && index < _pairs.Count; index++)
+            left -= _pairs[index].Key.Length + _pairs[index].Value.Length;
+        return index == _pairs.Count ? _next : null;
+    }
+
+    /// <returns>The first pairs of a range, and the key after them.</returns>
+    public static (List<KeyValuePair<byte[], byte[]>> Pairs, byte[]? Next) Scan(byte[] from, byte[]? to, IStateReader state)
+    {
+        var (pairs, left) = (new List<KeyValuePair<byte[], byte[]>>(), Bytes);
         foreach (var pair in state.Scan(from, to))
         {
             if (left <= 0)
-            {
-                _next = pair.Key;
-                break;
-            }
-
-            _pairs.Add(pair);
+                return (pairs, pair.Key);
+            pairs.Add(pair);
             left -= pair.Key.Length + pair.Value.Length;
         }
+
+        return (pairs, null);
     }
 }

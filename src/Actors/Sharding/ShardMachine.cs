@@ -15,7 +15,7 @@ namespace Actors.Sharding;
 /// <param name="noteBytes">The most memory that the <see cref="ChangeNotes"/> of a hand-over take.</param>
 internal sealed partial class ShardMachine(
     Func<IStateMachine> create, PlaceRange? founding, PlaceOrder order, long noteBytes = ChangeNotes.MostBytes)
-    : IStateMachine, IShardMachine, IDividedMachine, ILossAware, IQuotesData, IMayRunOnce, INeedsNoGuard, INamesRows
+    : IStateMachine, IShardMachine, IDividedMachine, ILossAware, IQuotesData, IMayRunOnce, INeedsNoGuard, INamesRows, IPrefetches
 {
     private const int MaxScanned = 2_000;       // a scan stops after this many keys, so that other requests need not wait long
 
@@ -96,6 +96,38 @@ internal sealed partial class ShardMachine(
                 break;
             default:
                 throw ShardRequest.Unknown(query[0]);
+        }
+    }
+
+    public QueryReads ReadsOf(ReadOnlySpan<byte> query) => query switch
+    {
+        [ShardRequest.Scan or ShardRequest.ShardKeys or ShardRequest.Middle, ..] => QueryReads.Scan,
+        [(byte)RangeReadKind.All, ..] when _range.NextScan(query) is not null => QueryReads.Scan,
+        _ when Inner is IPrefetches inner && TrySplit(query, out _, out var request) => inner.ReadsOf(request),
+        _ => QueryReads.InPlace,
+    };
+
+    public Prefetch PrefetchOf(ReadOnlyMemory<byte> query, IStateReader state)
+    {
+        if (TrySplit(query.Span, out var found, out var request))
+        {
+            var (space, inSpace) = (found.ToArray(), ((IPrefetches)Inner).PrefetchOf(request.ToArray(), state));
+            return stored => inSpace(new SpaceReader(stored, space, order));
+        }
+
+        var owner = _range.OwnerIn(state);
+        return (query.Span[0], owner.Served) switch
+        {
+            ((byte)RangeReadKind.All, _) when _range.NextScan(query.Span) is { } from && owner.Move is { } move =>
+                stored => ReadAhead.Scan(from, move.Range.To, stored),
+            (ShardRequest.Scan, { } served) => stored => Scan(ScanShard.Decode(query.Span), served, stored, new ArrayBufferWriter<byte>()),
+            (ShardRequest.ShardKeys, { } served) => stored => ShardKeyScan.Decode(query.Span).Answer(stored, order, served),
+            (ShardRequest.Middle, { } served) => stored => DataMiddle.Prefetch(served, stored),
+            _ => Nothing,
+        };
+
+        static void Nothing(IStateReader stored)
+        {
         }
     }
 

@@ -3,7 +3,7 @@ using Akka.Dispatch;
 
 namespace Actors.Storage;
 
-/// <summary>A dispatcher with one thread, for actors that wait for the disk. The thread sleeps while there is nothing to do.</summary>
+/// <summary>A dispatcher for actors that wait for the disk. Its threads start on demand, and sleep while there is nothing to do.</summary>
 /// <remarks>
 /// The thread of Akka's pinned dispatcher spins before it sleeps. A store writer that wakes a thousand times a second would then take a third of its time from
 /// the other threads of a small machine, which produce the work that the writer waits for.
@@ -11,13 +11,15 @@ namespace Actors.Storage;
 internal sealed class DiskDispatcher : MessageDispatcher
 {
     private readonly Queue<IRunnable> _work = new();    // also the lock
-    private bool _hasThread;
-    private bool _idle;         // the thread waits to be pulsed
+    private readonly int _mostThreads;
+    private int _threads;
+    private int _idle;          // the threads that wait to be pulsed
     private bool _ending;
 
     public DiskDispatcher(MessageDispatcherConfigurator configurator) : base(configurator)
     {
         Id = configurator.Config.GetString("id");
+        _mostThreads = Math.Max(1, configurator.Config.GetInt("threads", 1));
         Throughput = 100;
     }
 
@@ -27,12 +29,12 @@ internal sealed class DiskDispatcher : MessageDispatcher
         {
             _work.Enqueue(run);
             _ending = false;
-            if (!_hasThread)
+            if (_work.Count > _idle && _threads < _mostThreads)
             {
-                _hasThread = true;
+                _threads++;
                 new Thread(Run) { Name = Id, IsBackground = true }.Start();
             }
-            else if (_idle)
+            else if (_idle > 0)
             {
                 Monitor.Pulse(_work);
             }
@@ -44,7 +46,7 @@ internal sealed class DiskDispatcher : MessageDispatcher
         lock (_work)
         {
             _ending = true;
-            Monitor.Pulse(_work);
+            Monitor.PulseAll(_work);
         }
     }
 
@@ -62,13 +64,13 @@ internal sealed class DiskDispatcher : MessageDispatcher
             {
                 if (_ending)
                 {
-                    _hasThread = false;
+                    _threads--;
                     return null;
                 }
 
-                _idle = true;
+                _idle++;
                 Monitor.Wait(_work);
-                _idle = false;
+                _idle--;
             }
 
             return _work.Dequeue();

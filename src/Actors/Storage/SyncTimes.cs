@@ -19,6 +19,7 @@ internal sealed class SyncTimes
 
     public static readonly TimeSpan LongestTimeout = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan QuickBelow = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan NeverSlow = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan SlowAfter = TimeSpan.FromSeconds(3);
@@ -63,7 +64,11 @@ internal sealed class SyncTimes
         var median = Median();
         if (_count >= Window)
             Judge(median, now, isStarved);
-        var reading = new Reading(median, new DiskReport(new TimeSpan(_latest.Max()), IsSlow));
+        var reading = new Reading(median, new DiskReport(new TimeSpan(_latest.Max()), IsSlow))
+        {
+            At = now,
+            SyncsSlowly = _window.Min() >= QuickBelow.Ticks,
+        };
         lock (_lock)
             (_before, _after, _endedAt) = (_after, reading, now);
     }
@@ -95,5 +100,13 @@ internal sealed class SyncTimes
     }
 
     /// <param name="Median">Of the last syncs, without the time for their bytes.</param>
-    internal readonly record struct Reading(TimeSpan Median, DiskReport Report);
+    internal readonly record struct Reading(TimeSpan Median, DiskReport Report)
+    {
+        /// <summary>When the last sync ended.</summary>
+        public TimeSpan At { get; init; }
+
+        /// <summary>True when a wait for one more sync costs more than a message does, as on a cloud's disk.</summary>
+        /// <remarks>The shortest of the last syncs decides, because load lengthens the others on a quick disk too.</remarks>
+        public bool SyncsSlowly { get; init; }
+    }
 }

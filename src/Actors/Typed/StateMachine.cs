@@ -13,7 +13,8 @@ namespace Actors.Typed;
 /// </remarks>
 /// <param name="codec">Null for <see cref="JsonCodec.Default"/>.</param>
 public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
-    : IStateMachine, ITakesCommands<TCommand>, IEmitsEffects, IHasBacklog, IMayRunOnce, ITypedMachine, INamesRows, ITakesBatches
+    : IStateMachine, ITakesCommands<TCommand>, IEmitsEffects, IHasBacklog, IMayRunOnce, ITypedMachine, INamesRows, ITakesBatches,
+        IPrefetches
 {
     /// <inheritdoc/>
     public virtual byte HighestLevel => 1;
@@ -74,6 +75,12 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
         else
             reply.Write(query is [(byte)TypedRequest.Query, ..] ? AnswerQuery(query) : Answer(query));
     }
+
+    QueryReads IPrefetches.ReadsOf(ReadOnlySpan<byte> query) =>
+        query is [(byte)TypedRequest.Inspect, ..] ? QueryReads.Scan : QueryReads.InPlace;
+
+    Prefetch IPrefetches.PrefetchOf(ReadOnlyMemory<byte> query, IStateReader state) =>
+        stored => InspectionReader.Prefetch(InspectionQuery.Decode(query.Span), stored);
 
     /// <summary>Applies a command. For reads, implement <see cref="IAnswers{TQuery, TAnswer}"/>.</summary>
     /// <exception cref="CommandRejectedException">Undoes the changes of the command. The client gets the message.</exception>

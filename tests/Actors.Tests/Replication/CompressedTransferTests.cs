@@ -36,6 +36,14 @@ public sealed class CompressedTransferTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    public void The_number_of_chunks_travels_in_flags_that_older_programs_ignore()
+    {
+        var wide = Fetch with { Chunks = FetchWindow.MostChunks };
+        Assert.Equal((true, wide.Chunks), (OverTheWire(wide).ReadsCompressed, OverTheWire(wide).Chunks));
+        Assert.Equal(ReplicationCodec.Encode(Fetch).Length, ReplicationCodec.Encode(wide).Length);
+    }
+
+    [Fact]
     public void The_announcement_comes_after_all_that_older_programs_read() =>
         Assert.Equal(ReplicationCodec.Encode(OldFetch), ReplicationCodec.Encode(Fetch)[..^sizeof(int)]);
 
@@ -60,7 +68,8 @@ public sealed class CompressedTransferTests : Akka.TestKit.Xunit2.TestKit
         var writes = new WriteSet();
         writes.Put(Table.State, keys.Of("key"u8), value);
         store.Write(writes, sync: true);
-        Sys.ActorOf(StateSender.Props(store.Snapshot(), keys, Offer, 64 << 10, chunk => TestActor.Tell(chunk))).Tell(OverTheWire(fetch));
+        var sender = StateSender.Props(store.Snapshot(), keys, Offer, 64 << 10, memory: 0, chunk => TestActor.Tell(chunk));
+        Sys.ActorOf(sender).Tell(OverTheWire(fetch));
         return ExpectMsg<StateChunk>(TimeSpan.FromMinutes(1));
     }
 }

@@ -172,14 +172,14 @@ public sealed class GroupClientTests
         story.Ended(story.Increment(at, "n"));
         for (var end = story.Simulation.Now + TestActors.Seconds(slowSeconds); story.Simulation.Now < end;)
         {
-            story.Node(story.Primary).Disk.Stall(TestActors.Ms(35));
+            story.Node(at).Disk.Stall(TestActors.Ms(35));
             story.Ended(story.Increment(at, "n"));
             if (hasFastReads)
                 story.Ended(story.Get(at, "n"));
         }
 
         story.Messages = message => sent += message is Requests ? 1 : 0;
-        story.Node(story.Primary).Disk.Stall(TestActors.Ms(35));
+        story.Node(at).Disk.Stall(TestActors.Ms(35));
         for (var i = 0; i < 5; i++)
         {
             story.Increment(at, "n");
@@ -190,9 +190,10 @@ public sealed class GroupClientTests
     }
 
     [Theory]
-    [InlineData(1, 1)]
-    [InlineData(40, 5)]
-    public void Stale_reads_gather_only_when_their_replica_is_near(int roundTripMs, int messages)
+    [InlineData(1, 0.3, 1)]
+    [InlineData(1, 2, 5)]
+    [InlineData(40, 0.3, 5)]
+    public void Stale_reads_gather_only_for_a_moment_and_when_their_replica_is_near(int roundTripMs, double pauseMs, int messages)
     {
         var answers = new Queue<Action>();
         using var sim = new Simulation(1, new SimulationOptions { Config = ActorsConfig.Default });
@@ -207,13 +208,13 @@ public sealed class GroupClientTests
         answers.Dequeue()();
 
         for (var i = 0; i < 5; i++)
-            ReadAndWait(2);
+            ReadAndWait(pauseMs);
         Assert.Equal(messages, answers.Count);
 
-        void ReadAndWait(int ms)
+        void ReadAndWait(double ms)
         {
             sim.Node(Node).Actor("client").Tell(new Query(default, ReadMode.Stale, null, _ => { }), ActorRefs.NoSender);
-            sim.RunFor(TestActors.Ms(ms));
+            sim.RunFor(TimeSpan.FromMilliseconds(ms));
         }
     }
 
@@ -238,7 +239,7 @@ public sealed class GroupClientTests
         for (var i = 0; i < 40; i++)
         {
             Read(times: 3);
-            sim.RunFor(TimeSpan.FromMicroseconds(100));
+            sim.RunFor(TimeSpan.FromMicroseconds(40));
         }
 
         Assert.Equal(before, answers.Select(answer => answer.Calls));

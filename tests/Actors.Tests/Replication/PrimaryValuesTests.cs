@@ -29,13 +29,13 @@ public sealed class PrimaryValuesTests
         Assert.True(_progress.HasRoom(100));
         _progress.Sent(6, 99, Ms(1));
         Assert.True(_progress.HasRoom(100));
-        Assert.False(_progress.IsBusy);
+        Assert.False(_progress.IsBusy(syncsSlowly: false));
         _progress.Sent(7, 1, Ms(1));
         Assert.False(_progress.HasRoom(100));
-        Assert.True(_progress.IsBusy);
+        Assert.True(_progress.IsBusy(syncsSlowly: false));
         _progress.Acknowledged(1, 6, Ms(2));
         Assert.True(_progress.HasRoom(100));
-        Assert.False(_progress.IsBusy);
+        Assert.False(_progress.IsBusy(syncsSlowly: false));
     }
 
     [Fact]

@@ -51,8 +51,9 @@ public sealed class StateReceiverTests(ITestOutputHelper output) : RealTimeTest(
         var clock = SystemClock.Instance;
         var (replica, writer, fetches) = (CreateTestProbe(), Sys.ActorOf(StoreWriter.Props(_store, clock)), new ConcurrentQueue<FetchState>());
         var settings = new GroupSettings { Id = Group, InitialMembers = [new("n1")], StateMachine = () => new KeyValueMachine() };
+        var window = new FetchWindow(settings, new Downloads(), long.MaxValue);
         var receiver = replica.ChildActorOf(
-            StateReceiver.Props(_store, new ClosableWriter(writer), Keys.State(1), Offer, settings, clock, fetches.Enqueue));
+            StateReceiver.Props(_store, new ClosableWriter(writer), Keys.State(1), Offer, settings, window, clock, fetches.Enqueue));
         AwaitCondition(() => !fetches.IsEmpty);
         return (receiver, replica, fetches);
     }

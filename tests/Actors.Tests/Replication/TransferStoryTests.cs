@@ -155,16 +155,22 @@ public sealed class TransferStoryTests
         var (away, chunks) = (story.Backup, 0);
         story.Node(away).Crash();
         Fill(story, story.Primary, 40_000);
-        story.Messages = m => chunks += m is StateChunk { SameAs: null } chunk && chunk.To.Node == away ? 1 : 0;
+        var window = 0;
+        story.Messages = m =>
+        {
+            chunks += m is StateChunk { SameAs: null } chunk && chunk.To.Node == away ? 1 : 0;
+            window = m is FetchState fetch ? fetch.Chunks : window;
+        };
         story.Node(away).Restart();
         story.Simulation.RunUntil(() => chunks > 20, Seconds(30));
         story.Node(away).Crash();
-        var before = chunks;
+        var (before, lost) = (chunks, window);
         story.Node(away).Restart();
         story.Whole();
 
         AssertSame(story, away);
-        Assert.InRange(chunks - before, Keys - before, Keys - before + 8);     // one value each; the first window differs, and the last one may not have reached the disk
+        // A chunk has one value. The first window differs, and the last one may not have reached the disk.
+        Assert.InRange(chunks - before, Keys - before, Keys - before + StateRange.ChunksPerFetch + lost);
     }
 
     [Fact, Gate]
@@ -217,7 +223,7 @@ public sealed class TransferStoryTests
         var away = story.Backup;
         story.Node(away).Crash();
         story.Node(away).Disk.Wipe();
-        Fill(story, story.Primary, 1000);
+        Fill(story, story.Primary, 15_000);
         var (first, again, sent) = (new HashSet<(string, int)>(), 0, false);
         story.Messages = m =>
         {

@@ -49,13 +49,13 @@ internal sealed class DirtyKeys(Applier applier, QueryRunner queries) : IStateRe
         }
     }
 
-    /// <summary>Answers a query. Null when an entry in flight may change the answer.</summary>
+    /// <summary>Answers a query. Null when an entry in flight may change the answer, or when the query needs a prefetch.</summary>
     public Applied? QueryClean(in Request read)
     {
         if (_allDirty > applier.Position.Index)
             return null;
         _isTouched = false;
-        var answer = queries.Run(read, this);
+        var answer = queries.RunIfWarm(read, this);
         return _isTouched && !queries.WasOverdue ? null : answer;
     }
 

@@ -24,7 +24,9 @@ internal sealed partial class GroupClient
     private void OnReplies(Replies m)
     {
         _isLossy = m.IsLossy;
-        _busiest = Math.Max(_busiest - 1, _commands.Count + _reads.Count + _queue.Count);
+        _syncsSlowly = m.SyncsSlowly;
+        _openWrites.NoteLoad(_commands.Count + _queue.Count);
+        _openReads.NoteLoad(_reads.Count);
         Learn(m.From, m.Run);
         if (m.From == _target)
             _heardUpTo = _number;
@@ -48,9 +50,8 @@ internal sealed partial class GroupClient
             OnReply(call, reply, offer, m.Number, now);
         }
 
-        AwaitCallers(m.Items.Count);
-        if (_queue.Count > 0 || _toSend.Count > 0)
-            PumpSoon();
+        AwaitCallers(m.Items);
+        PumpSoon();
     }
 
     // The leader was only slow. The guessed node may be dead, while the one that has answered leads or knows the leader.
@@ -70,15 +71,7 @@ internal sealed partial class GroupClient
         call.Near = default;
     }
 
-    private void Answered(Call call)
-    {
-        if (!_unanswered.TryGetValue(call.Number, out var left))
-            return;
-        if (left > 1)
-            _unanswered[call.Number] = left - 1;
-        else
-            _unanswered.Remove(call.Number);
-    }
+    private void Answered(Call call) => OpenOf(call).Answered(call.Number);
 
     private Call? Find(in Reply reply) => reply.Kind switch
     {
@@ -162,7 +155,6 @@ internal sealed partial class GroupClient
 
     private void OnRedirect(Redirect m)
     {
-        var gathered = _toSend.Count;
         foreach (var call in Outstanding())
         {
             if (!call.Refused(m.Number) || call.Number != m.Number)
@@ -173,8 +165,7 @@ internal sealed partial class GroupClient
             LeaveNear(call);
         }
 
-        if (_toSend.Count > gathered)
-            SendAll();
+        SendAll();
         if (m.From == _reader && m.From != _target)
         {
             _reader = default;      // it does not answer reads at present
@@ -251,14 +242,14 @@ internal sealed partial class GroupClient
         if (!hasCommands && _reads.Count == 0 && _statusCalls.Count == 0 && _downloads.IsEmpty)
         {
             DropRegistration();
-            _unanswered.Clear();
+            _openWrites.Clear();
+            _openReads.Clear();
             Timers.Cancel(ClientTick.Instance);
         }
 
         foreach (var (number, call) in _statusCalls.Where(c => c.Value.Deadline <= Now).ToList())
             CompleteStatus(number, call);
-        if (_queue.Count > 0)
-            PumpSoon();
+        PumpSoon();
     }
 
     private bool HasClosed(NodeId node) => _peers is IClosedPeers peers && peers.HasClosed(node);
@@ -324,7 +315,7 @@ internal sealed partial class GroupClient
     private void LookElsewhere()
     {
         _outside.Clear();
-        if (_home.IsNone && (++_silences % SilencesPerBackoff == 0 || _unanswered.Count > FewMessages))
+        if (_home.IsNone && (++_silences % SilencesPerBackoff == 0 || OpenCount > FewMessages))
             _roundTrip.Expired();
         _target = _home.IsNone || _target == _home ? NextOpenAfter(_target, isSilent: true) : _home;
         _guess = _target == _home ? default : _target;
@@ -387,9 +378,9 @@ internal sealed partial class GroupClient
         Answered(call);
         LeaveNear(call);
         if (call.Number == 0)
-            _toSend.Remove(call);
+            _newReads.Remove(call);
         Remove(call);
-        call.Complete(reply with { IsLossy = _isLossy });
+        call.Complete(reply with { IsLossy = _isLossy, SyncsSlowly = _syncsSlowly });
     }
 
     private void Remove(Call call)

@@ -18,7 +18,7 @@ namespace Actors.Replication.Client;
 /// </remarks>
 internal sealed partial class GroupClient : UntypedActor, IWithTimers
 {
-    /// <summary>While a message waits for its answer, new requests gather for the next message, up to <see cref="FullBatch"/>.</summary>
+    /// <summary>While a message waits for its answer, new requests of its kind gather for the next message.</summary>
     /// <remarks>When even the fastest answers to its kind take longer than this, a call goes far, and nothing waits for it.</remarks>
     private static readonly TimeSpan ShortRoundTrip = TimeSpan.FromMilliseconds(20);
 
@@ -42,7 +42,6 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private readonly NumberedCommands _commands = new();
     private readonly Dictionary<long, Call> _reads = [];
     private readonly List<Call> _toSend = [];
-    private readonly Dictionary<long, int> _unanswered = [];                        // the number of calls in each message that have no answer
 
     private readonly Chooser<NodeId> _near = new(new Random(0));                   // for stale reads, when this node has no replica
     private readonly HashSet<NodeId> _outside = [];                                 // nodes without a replica, until the client looks for another primary
@@ -66,8 +65,6 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private long _nextSequence = 1;
     private long _nextRead = 1;
     private long _number;                       // of the last message
-    private long _lastFar;                      // the last message with a call that goes far; see ShortRoundTrip
-    private int _busiest;                       // the most calls that were lately under way at once
     private bool _pumping;
     private bool _isLossy;                      // according to the group's last answer
 
@@ -239,7 +236,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
         var near = kind is RequestKind.StaleRead ? ChooseNear() : default;
         var call = new Call(kind, Request.TokenOfRead(deadline - Now), query, deadline, complete) { Sequence = _nextRead++, Near = near };
         _reads.Add(call.Sequence, call);
-        _toSend.Add(call);
+        _newReads.Add(call);
         PumpSoon();
     }
 
@@ -258,7 +255,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
     private void PumpSoon()
     {
-        if (_pumping || IsGathering)
+        if (_pumping || !(MaySendWrites || MaySendReads))
             return;
         _pumping = true;
         Self.Tell(Pump.Instance);
@@ -275,11 +272,17 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private void OnPump()
     {
         _pumping = false;
-        if (IsGathering || _whyWaits.Length > 0)
+        if (_whyWaits.Length > 0)
             return;
-        if (_queue.Count > 0 && _session == LogPosition.Zero)
+        if (MaySendReads)
+        {
+            _toSend.AddRange(_newReads);
+            _newReads.Clear();
+        }
+
+        if (MaySendWrites && _session == LogPosition.Zero)
             Register();
-        else
+        else if (MaySendWrites)
             NumberQueued();
         if (!_reader.IsNone && _spread.Links.Count > 0 && _toSend.Exists(call => call.Kind is RequestKind.Read))
             _reader = _spread.Next(_home, Now);
@@ -333,11 +336,9 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
                     traces.Add(new Traced(i, call.Trace));
                 Answered(call);     // no answer to an earlier copy is expected any more
                 call.Sent(_number, now, now + timeout);
-                if (ShortestOf(call).Value >= ShortRoundTrip)
-                    _lastFar = _number;
+                OpenOf(call).Sent(_number, now, isFar: ShortestOf(call).Value >= ShortRoundTrip);
             }
 
-            _unanswered[_number] = items.Length;
             var requests = new Requests(_group, _address, _number, first.Session, Lowest(first.Session), items)
             {
                 Run = first.Session == LogPosition.Zero ? 0 : _runs.GetValueOrDefault(node),

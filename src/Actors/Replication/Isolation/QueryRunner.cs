@@ -14,6 +14,8 @@ internal sealed class QueryRunner(Applier applier, IClock clock, TimeSpan longes
     private static readonly TimeSpan ShortestTimeout = TimeSpan.FromSeconds(1);
 
     private readonly QueryDeadline _deadline = applier.State.Calls!.Deadline = new QueryDeadline(clock);
+    private readonly ReadTimer _lookups = new(clock);
+    private readonly ReadTimer _scans = new(clock);
     private OverdueQuery? _overdue;
 
     /// <summary>Raised before each query.</summary>
@@ -22,8 +24,54 @@ internal sealed class QueryRunner(Applier applier, IClock clock, TimeSpan longes
     /// <summary>True when the last query had to be ended.</summary>
     public bool WasOverdue => _deadline.Overrun is not QueryOverrun.None;
 
+    /// <summary>Null when the query needs a prefetch, because queries of its kind wait for the disk at present.</summary>
     /// <param name="through">See <see cref="Applier.Query"/>.</param>
-    public Applied Run(in Request read, IStateReader? through = null)
+    public Applied? RunIfWarm(in Request read, IStateReader? through = null)
+    {
+        var timer = TimerOf(ReadsOf(read));
+        if (timer is { IsCold: true })
+            return null;
+        applier.State.Timer = timer;
+        try
+        {
+            return Run(read, through);
+        }
+        catch (ColdStateException)
+        {
+            return null;
+        }
+        finally
+        {
+            applier.State.Timer = null;
+        }
+    }
+
+    /// <summary>For a read that <see cref="RunIfWarm"/> has not run.</summary>
+    public (Prefetch Prefetch, StoredRows Rows, QueryReads Reads) PrefetchOf(in Request read)
+    {
+        // A later query of the same batch may have changed the kind.
+        var reads = ReadsOf(read) is QueryReads.Lookup ? QueryReads.Lookup : QueryReads.Scan;
+        return (applier.Prefetches!.PrefetchOf(read.Payload, applier.State), applier.State.StoredRows(TimerOf(reads)!), reads);
+    }
+
+    public Applied RunPrefetched(in Request read)
+    {
+        applier.State.IsPrefetched = true;
+        var answer = Run(read, through: null);
+        applier.State.IsPrefetched = false;
+        return answer;
+    }
+
+    private QueryReads ReadsOf(in Request read) => applier.Prefetches?.ReadsOf(read.Payload.Span) ?? QueryReads.InPlace;
+
+    private ReadTimer? TimerOf(QueryReads reads) => reads switch
+    {
+        QueryReads.Lookup => _lookups,
+        QueryReads.Scan => _scans,
+        _ => null,
+    };
+
+    private Applied Run(in Request read, IStateReader? through)
     {
         var timeout = TimeSpan.FromTicks(Math.Clamp(read.ReadTimeout.Ticks, Math.Min(ShortestTimeout.Ticks, longest.Ticks), longest.Ticks));
         var limit = timeout * ShareOfTimeout;

@@ -10,7 +10,7 @@ namespace Actors.Replication.KeyValue;
 /// grow, even when it is deleted and written again. Each change of a value publishes one event. See <c>docs/reference/key-value.md</c>.
 /// </remarks>
 [StateMachineName(MachineNames.KeyValue)]
-public sealed partial class KeyValueMachine : IStateMachine, IQuotesData, INeedsNoGuard
+public sealed partial class KeyValueMachine : IStateMachine, IQuotesData, INeedsNoGuard, IPrefetches
 {
     private const int MaxNumberBytes = 20;    // the length of -9223372036854775808
 
@@ -59,6 +59,11 @@ public sealed partial class KeyValueMachine : IStateMachine, IQuotesData, INeeds
     public bool AddsData(ReadOnlySpan<byte> command) => TransactionCodec.IsTransaction(command)
         ? TransactionCodec.Read(command.ToArray()).Exists(step => step.Kind is StepOp.Put)
         : command is not [(byte)KeyValueOp.Delete, ..];
+
+    QueryReads IPrefetches.ReadsOf(ReadOnlySpan<byte> query) => query is [(byte)KeyValueOp.Scan, ..] ? QueryReads.Scan : QueryReads.Lookup;
+
+    Prefetch IPrefetches.PrefetchOf(ReadOnlyMemory<byte> query, IStateReader state) =>
+        stored => Query(query.Span, stored, new ArrayBufferWriter<byte>());
 
     // A failed compare-and-set returns the present value, and the text of a refusal names the key.
     // Sessions also keep the replies of a restore, which may begin with the same byte but are shorter.

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Actors.Membership;
 using Actors.Replication.StateTransfer;
 
@@ -180,6 +181,9 @@ internal sealed record FetchState(GroupId Group, Epoch Epoch, MemberId From, Log
 {
     /// <summary>True when the receiver reads <see cref="StateChunk.Compressed"/>. False from an older program.</summary>
     internal bool ReadsCompressed { get; init; }
+
+    /// <summary>The most chunks that the receiver wants. 0 from an older program, and an older sender always sends four.</summary>
+    internal byte Chunks { get; init; }
 }
 
 /// <summary>Primary → receiver: the state from <paramref name="At"/> to <paramref name="Next"/>. There are no other pairs in between.</summary>
@@ -263,7 +267,11 @@ internal sealed record Requests(GroupId Group, string ReplyTo, long Number, LogP
 
 /// <summary>The reply to one request.</summary>
 /// <param name="Session">The session of the request. For Register it is the new session.</param>
-internal readonly record struct Reply(RequestKind Kind, long Sequence, LogPosition Session, long AgeMs, Applied Result);
+internal readonly record struct Reply(RequestKind Kind, long Sequence, LogPosition Session, long AgeMs, Applied Result)
+{
+    /// <summary>The request of a read that has not run, because it needs a prefetch. Such a reply never leaves its replica.</summary>
+    internal StrongBox<Request>? ColdRead { get; init; }
+}
 
 /// <summary>Replica → client: replies. Each names the kind and number of its request.</summary>
 /// <param name="Number">The number of the message whose requests are answered at once. A refusal applies only to the copies in that message. 0 for replies to requests that were ordered or had to wait.</param>
@@ -280,6 +288,9 @@ internal sealed record Replies(GroupId Group, NodeId From, long Number, IReadOnl
 
     /// <summary>See <see cref="GroupReply.IsLossy"/>.</summary>
     public bool IsLossy { get; init; }
+
+    /// <summary>See <see cref="GroupReply.SyncsSlowly"/>. False from an older program.</summary>
+    internal bool SyncsSlowly { get; init; }
 }
 
 /// <summary>Replica → client: this replica is not the primary. Send the requests of yours that it has not answered elsewhere.</summary>

@@ -78,6 +78,8 @@ internal static partial class ReplicationCodec
                 w.Bool(m.IsLossy);
                 w.Int64(m.Run);
                 Fields.WriteNodes(w, m.Readers);
+                if (m.SyncsSlowly)
+                    w.Bool(true);
                 break;
             case FetchAnswer m:
                 w.Text(m.ReplyTo);
@@ -223,7 +225,14 @@ internal static partial class ReplicationCodec
         var from = Fields.ReadNode(ref r);
         var number = r.Int64();
         var items = ByteReader.Array(ref r, SmallestReply, (ref ByteReader r) => new Reply(Kind(ref r), r.Int64(), CheckedPosition(ref r), r.Int64(), Applied.Read(ref r)));
-        return new Replies(group, from, number, items) { ReadsHere = r.Bool(), IsLossy = r.Bool(), Run = ReadRun(ref r), Readers = r.Remaining > 0 ? Fields.ReadNodes(ref r) : [] };
+        return new Replies(group, from, number, items)
+        {
+            ReadsHere = r.Bool(),
+            IsLossy = r.Bool(),
+            Run = ReadRun(ref r),
+            Readers = r.Remaining > 0 ? Fields.ReadNodes(ref r) : [],
+            SyncsSlowly = r.Remaining > 0 && r.Bool(),
+        };
     }
 
     private static long ReadRun(ref ByteReader r)

@@ -14,6 +14,9 @@ internal static partial class ReplicationCodec
 {
     private const int ReadsCompressedFlag = 1;
 
+    /// <summary>The second byte of a fetch's flags has its number of chunks.</summary>
+    private const int ChunksShift = 8;
+
     /// <summary>The letter of <paramref name="message"/>.</summary>
     public static string Manifest(ReplicationMessage message) => message switch
     {
@@ -94,8 +97,8 @@ internal static partial class ReplicationCodec
             w.Int32((int)read.Timeout.TotalMilliseconds);
         if (heldByAll > 0)
             w.Int64(heldByAll);
-        if (message is FetchState { Losses: not null, ReadsCompressed: true })
-            w.Int32(ReadsCompressedFlag);
+        if (message is FetchState { Losses: not null, ReadsCompressed: true } fetch)
+            w.Int32(ReadsCompressedFlag | (fetch.Chunks << ChunksShift));
         if (HasPromise(message))
             w.Int32((int)(uint)((Appended)message).Promise.TotalMicroseconds);       // four bytes, so that no program takes them for a mode
         if (HasHash(message))
@@ -121,7 +124,7 @@ internal static partial class ReplicationCodec
         if (message is PassReads pass && r.Remaining >= pass.Items.Count * sizeof(int))
             return pass with { Items = ReadTimeouts(pass.Items, ref r) };
         if (message is FetchState fetch && r.Remaining >= sizeof(int))
-            return fetch with { ReadsCompressed = (r.Int32() & ReadsCompressedFlag) != 0 };
+            return WithFlags(fetch, r.Int32());
         if (message is Mismatch mismatch)
             return mismatch with { Space = SpaceReport.ReadIfPresent(ref r) };
         if (r.Remaining < sizeof(int) || message is not Appended appended)
@@ -135,6 +138,9 @@ internal static partial class ReplicationCodec
             Space = SpaceReport.ReadIfPresent(ref r),
         };
     }
+
+    private static FetchState WithFlags(FetchState fetch, int flags) =>
+        fetch with { ReadsCompressed = (flags & ReadsCompressedFlag) != 0, Chunks = (byte)(flags >> ChunksShift) };
 
     private static IReadOnlyList<CallerRead> ReadsWithTimeouts(ReplicationMessage message) =>
         message is PassReads { Losses: not null } m && m.Items.Any(read => read.Timeout != ClientSettings.DefaultTimeout) ? m.Items : [];

@@ -52,6 +52,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         {
             Store = new VolatileStore(environment.Store),
             Syncs = new SyncTimes(),
+            Downloads = new StateTransfer.Downloads(),
             Exceptions = new ExceptionLog(environment.Clock, Logging.GetLogger(Context.System, typeof(ExceptionLog))),
         };
         _client = client;
@@ -71,7 +72,11 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
 
     private IActorRef FrozenStates => Context.Child("frozen") is var child && !child.IsNobody()
         ? child
-        : Context.ActorOf(Akka.Actor.Props.Create(() => new Operations.FrozenStates(_environment)), "frozen");
+        : Context.ActorOf(Operations.FrozenStates.Props(_environment), "frozen");
+
+    private IActorRef Prefetcher => Context.Child("prefetcher") is var child && !child.IsNobody()
+        ? child
+        : Context.ActorOf(Replication.Prefetcher.Props(_environment.Syncs, _environment.Clock), "prefetcher");
 
     /// <summary>The actor of a node. Create it at top level under <see cref="Name"/>, so that other nodes find its replicas.</summary>
     /// <exception cref="ArgumentException">A setting is out of range. The actor throws it at its start, as an ActorInitializationException.</exception>
@@ -180,6 +185,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case ForClient { Message: Operations.AcceptLoss loss } m: OnRebuild(m.Group, loss); break;
             case ForClient m: ClientOf(m.Group).Tell(m.Message); break;
             case RootChanged m: OnRootChanged(m); break;
+            case PrefetchOrder: Prefetcher.Tell(message); break;
             case StoreWrite: _writer.Tell(message); break;
             case DeleteCopy m: OnDeleteCopy(m); break;
             case CopyDeleted m: OnCopyDeleted(m.Group); break;

@@ -34,6 +34,9 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    public static Props Props(ReplicationEnvironment environment) =>
+        Akka.Actor.Props.Create(() => new FrozenStates(environment)).WithDispatcher(ActorsConfig.ReadDispatcher);
+
     public static ByteWriter Request(FrozenRequest kind, UInt128 cut)
     {
         var w = new ByteWriter();

@@ -10,6 +10,9 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     /// <summary>With this many messages of entries on their way, only a full batch is sent before the next acknowledgement.</summary>
     private const int EnoughInFlight = 2;
 
+    /// <summary>With only two, a further write would miss the member's next sync.</summary>
+    private const int EnoughWithSlowSyncs = 16;
+
     private readonly Queue<(long UpTo, int Bytes)> _inFlight = new();
     private long _rewoundAt;        // the number of the last message that was sent before or with the last rewind
     private long _rewoundTo;        // the index from which that rewind sent again
@@ -42,7 +45,7 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     public bool HasRoom(int windowBytes) => BytesInFlight < windowBytes;
 
     /// <summary>True when only a full batch should be sent. A member syncs everything that arrived meanwhile at once, so more messages would only be smaller ones.</summary>
-    public bool IsBusy => _inFlight.Count >= EnoughInFlight;
+    public bool IsBusy(bool syncsSlowly) => _inFlight.Count >= (syncsSlowly ? EnoughWithSlowSyncs : EnoughInFlight);
 
     /// <summary>The bytes that were sent and not acknowledged.</summary>
     public int BytesInFlight { get; private set; }

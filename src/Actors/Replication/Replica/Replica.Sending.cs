@@ -117,7 +117,12 @@ internal abstract partial class Replica
         if (!MaySend)
             return;
         foreach (var follower in _followers.All)
+        {
+            // A follower answers entries after its sync, and an empty message at once. So reads need not wait for a slow disk.
+            if (greet && _context.SyncsSlowly)
+                Ship(follower, greet: false);
             Ship(follower, greet && ConfirmsReads(follower));
+        }
     }
 
     /// <summary>False for a follower whose answer the next round of reads can do without.</summary>
@@ -162,7 +167,7 @@ internal abstract partial class Replica
         progress.NotBefore(_log.Base.Position.Index + 1);
         if (progress.Outgoing is not null)
             return SendParts(progress);
-        while (progress.Next <= Sendable && progress.HasRoom(_settings.WindowBytes) && (!progress.IsBusy || _log.HasBatch(progress.Next, GroupSettings.MaxBatchBytes)))
+        while (progress.Next <= Sendable && progress.HasRoom(_settings.WindowBytes) && IsWorthSending(progress))
         {
             if (Spares(progress))
                 break;
@@ -179,6 +184,9 @@ internal abstract partial class Replica
 
         return sent;
     }
+
+    private bool IsWorthSending(Progress progress) =>
+        !progress.IsBusy(_context.SyncsSlowly) || _log.HasBatch(progress.Next, GroupSettings.MaxBatchBytes);
 
     private Append NewAppend(Progress progress, IReadOnlyList<LogEntry> entries)
     {

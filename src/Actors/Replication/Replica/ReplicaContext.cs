@@ -22,6 +22,9 @@ internal sealed class ReplicaContext(
 
     public TimeSpan Now => environment.Clock.Elapsed;
 
+    /// <inheritdoc cref="Storage.SyncTimes.Reading.SyncsSlowly"/>
+    public bool SyncsSlowly => !settings.IsLossy && environment.Syncs.At(Now) is { SyncsSlowly: true };
+
     /// <param name="client">The return address that came with a request.</param>
     public void Reply(string client, ReplicationMessage message) => environment.Peers.Client(client).Tell(message, ActorRefs.NoSender);
 

@@ -155,11 +155,13 @@ internal sealed class Applier
     /// <inheritdoc cref="ILossAware.RangeDoubtIn"/>
     public string? RangeDoubt => (_machine as ILossAware)?.RangeDoubtIn(_space);
 
+    public IPrefetches? Prefetches => _machine as IPrefetches;
+
     /// <summary>The share of their limit that idempotency tokens take, from 0 to 1.</summary>
     public double TokenUsage => View is null ? 0 : Math.Max((double)_tokens.Count / Limits.MaxTokens, Terms is null ? 0 : (double)_tokens.Bytes / Terms.MaxTokenBytes);
 
     /// <summary>The state of the state machine.</summary>
-    public IStateReader State => _space;
+    public StateSpace State => _space;
 
     public INamesRows? RowNames => _space.Names;
 
@@ -355,6 +357,11 @@ internal sealed class Applier
             _guard.Query(_machine, query.Span, through ?? _space, _reply);
             _calls.End();
             return new Applied(Outcome.Ok, _reply.ToArray(), Revision, "");
+        }
+        catch (ColdStateException)
+        {
+            _calls.End();
+            throw;
         }
         catch (Exception e) when (Applied.IsDeterministic(e) || e is OutOfMemoryException)      // no other replica must agree on a query
         {

@@ -81,6 +81,13 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
 
     public INamesRows? Names { get; set; }
 
+    /// <summary>Set during a query that must not wait for the disk.</summary>
+    public ReadTimer? Timer { get; set; }
+
+    public bool IsPrefetched { get; set; }
+
+    public StoredRows StoredRows(ReadTimer timer) => new(_store, keys, timer, Level, LibraryLevel);
+
     /// <summary>A space that reads through to this one. It is never flushed, because this one gets the same changes later.</summary>
     /// <remarks>So the overlay has seen each insertion of an entry first, and its own empty ranges stay true.</remarks>
     public StateSpace Overlay() => new(_store, keys) { _under = this, _lastBatch = new(), IsFlushing = true };
@@ -211,8 +218,13 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     private ChangedRows[] Unwritten => IsFlushing ? [_lastBatch!, _changes] : [_changes];
 
     private IEnumerable<KeyValuePair<byte[], byte[]>> ScanUnder(KeyRange range) => _under is null
-        ? _store.Scan(Table.State, keys.Of(range.From), keys.Of(range.To))
+        ? ScanStore(keys.Of(range.From), keys.Of(range.To))
         : _under.ScanFull(range.From, range.To).Select(pair => KeyValuePair.Create(keys.Of(pair.Key), pair.Value));
+
+    private IEnumerable<KeyValuePair<byte[], byte[]>> ScanStore(byte[] from, byte[] to) =>
+        Timer is null ? _store.Scan(Table.State, from, to) : Timer.Scan(_store, from, to, endsWhenCold: true);
+
+    private byte[]? GetStored(byte[] key) => Timer is null ? _store.Get(Table.State, key) : Timer.Get(_store, key, endsWhenCold: true);
 
     private IEnumerable<KeyValuePair<byte[], byte[]>> NotingEmptyStart(
         IEnumerable<KeyValuePair<byte[], byte[]>> scan, KeyRange range, long version)
@@ -395,7 +407,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     {
         if (_lastBatch is not null && _lastBatch.TryGet(key, out var value))
             return value;
-        return _under is null ? _store.Get(Table.State, keys.Of(key)) : _under.GetFull(key);
+        return _under is null ? GetStored(keys.Of(key)) : _under.GetFull(key);
     }
 
     /// <param name="WritesBefore">Its place among the writes of its command.</param>

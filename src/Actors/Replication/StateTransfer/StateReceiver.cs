@@ -26,6 +26,7 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
     private readonly StateOffer _offer;
     private readonly int _chunkBytes;
     private readonly long _bytesPerSecond;
+    private readonly FetchWindow _window;
     private readonly IClock _clock;
     private readonly TimeSpan _retryAfter;
     private readonly Action<FetchState> _send;
@@ -37,25 +38,33 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
     private bool _askWhenWritten;
     private bool _askedAgain;                       // a chunk after _at was lost, and has been requested again
     private bool _whole;
+    private bool _foundNothing;                     // the last comparison has found no row after _at
+    private bool _isClearAhead;                     // a write has deleted all rows after _at, so nothing is left to compare
+    private TimeSpan? _firstChunkAt;                // of the present fetch
     private TimeSpan _due;                          // the time at which the received data would have arrived at the permitted rate
 
     public StateReceiver(
-        IStore store, ClosableWriter writer, StateKeys keys, StateOffer offer, GroupSettings settings, IClock clock,
+        IStore store, ClosableWriter writer, StateKeys keys, StateOffer offer, GroupSettings settings, FetchWindow window, IClock clock,
         Action<FetchState> send)
     {
-        (_store, _writer, _keys, _offer, _clock, _send) = (store, writer, keys, offer, clock, send);
+        (_store, _writer, _keys, _offer, _window, _clock, _send) = (store, writer, keys, offer, window, clock, send);
         (_chunkBytes, _bytesPerSecond, _retryAfter) = (settings.TransferChunkBytes, settings.TransferBytesPerSecond, settings.ElectionTimeout);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    /// <summary>A comparison reads the store, so all writes must be done. Otherwise the disk and the network work at the same time.</summary>
+    private bool MayFetch => _writing <= (_isClearAhead ? _window.Chunks : 0);
+
     public static Props Props(
-        IStore store, ClosableWriter writer, StateKeys keys, StateOffer offer, GroupSettings settings, IClock clock,
+        IStore store, ClosableWriter writer, StateKeys keys, StateOffer offer, GroupSettings settings, FetchWindow window, IClock clock,
         Action<FetchState> send)
-        => Akka.Actor.Props.Create(() => new StateReceiver(store, writer, keys, offer, settings, clock, send));
+        => Akka.Actor.Props.Create(() => new StateReceiver(store, writer, keys, offer, settings, window, clock, send));
 
     protected override void PreStart()
     {
+        _window.Downloads.Begin();
+
         // The writer may still have a deletion of these rows, or a chunk of an earlier receiver. They count only after that.
         var hasRows = _store.Scan(Table.State, _keys.Of([]), _keys.End).Any();
         if (hasRows)
@@ -67,13 +76,16 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
         Fetch();
     }
 
+    protected override void PostStop() => _window.Downloads.End();
+
     protected override void OnReceive(object message)
     {
         switch (message)
         {
             case StateChunk m: OnChunk(m); break;
             case Written: OnWritten(); break;
-            case RetryTick: Fetch(); break;
+            case DueTick: Fetch(); break;
+            case RetryTick: FetchAgain(); break;
             case StoreFailed m: throw new StoreFailedException(m.Reason);
             default: Unhandled(message); break;
         }
@@ -83,14 +95,23 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
     {
         if (_whole)
             return;
-        _askWhenWritten = _writing > 0;     // the comparison reads the store, so all writes must be done
+        _askWhenWritten = !MayFetch;
         if (_askWhenWritten)
             return;
-        _held = _at.Offset > 0 ? null : Held();
+        var compares = _at.Offset == 0 && !_isClearAhead;
+        _held = compares ? Held() : null;
+        (_foundNothing, _firstChunkAt) = (compares && _held is null, null);
         if (_at.Key.Length + _held?.End.Length > MaxHeldKeyBytes)
             _held = null;
-        _send(new FetchState(_offer.Group, _offer.Epoch, _offer.To, _offer.Position, _at, _held) { ReadsCompressed = true });
+        var fetch = new FetchState(_offer.Group, _offer.Epoch, _offer.To, _offer.Position, _at, _held);
+        _send(fetch with { ReadsCompressed = true, Chunks = (byte)_window.Chunks });
         Timers.StartSingleTimer(RetryTick.Instance, RetryTick.Instance, _retryAfter);
+    }
+
+    private void FetchAgain()
+    {
+        _window.Reset();
+        Fetch();
     }
 
     /// <summary>Fetches the next chunks when the permitted rate allows it. For a wait shorter than the timer's precision it does not set a timer.</summary>
@@ -100,7 +121,7 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
         if (early < TimerGrain)
             Fetch();
         else
-            Timers.StartSingleTimer(RetryTick.Instance, RetryTick.Instance, early);
+            Timers.StartSingleTimer(RetryTick.Instance, DueTick.Instance, early);
     }
 
     private HeldRange? Held() => StateRange.Hash(
@@ -118,7 +139,7 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
             if (m.Left == 0 && m.At.IsAfter(_at) && !_askedAgain)
             {
                 _askedAgain = true;
-                Fetch();
+                FetchAgain();
             }
 
             return;
@@ -129,12 +150,22 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
         else if (m.SameAs != _held?.Hash || m.Next is not { Offset: 0 } end || !end.Key.Span.SequenceEqual(_held.End))
             return;     // the answer is for an earlier receiver, and a crash may have lost some of its writes
         (_at, _whole, _askedAgain) = (m.Next ?? _at, m.Next is null, false);
+        AdaptWindow(m);
         if (_whole && _writing == 0)
             Finish();
         else if (m.Left == 0)
             FetchInTime();
         else
             Timers.StartSingleTimer(RetryTick.Instance, RetryTick.Instance, _retryAfter);
+    }
+
+    private void AdaptWindow(StateChunk m)
+    {
+        _firstChunkAt ??= _clock.Elapsed;
+        if (m.SameAs is not null)
+            _window.Reset();
+        else if (m.Left == 0)
+            _window.OnArrived(_clock.Elapsed - _firstChunkAt.Value);
     }
 
     private void Write(StateChunk m)
@@ -144,8 +175,12 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
         _due = (_due > earliest ? _due : earliest) + TimeSpan.FromSeconds((double)m.Pieces.Sum(piece => piece.Bytes.Length) / _bytesPerSecond);
         var writes = new WriteSet();
         var from = _keys.Of(m.At.Key.Span);
-        var to = m.Next is { } next ? _keys.Of(next.Key.Span) : _keys.End;
-        writes.DeleteRange(Table.State, from, to);
+
+        // Where nothing was found, one deletion serves all further chunks. An earlier receiver's rows may still be on their way.
+        var to = m.Next is { } next && !_foundNothing ? _keys.Of(next.Key.Span) : _keys.End;
+        if (!_isClearAhead)
+            writes.DeleteRange(Table.State, from, to);
+        _isClearAhead |= _foundNothing;
         foreach (var piece in m.Pieces)
         {
             if (piece.Offset == 0)
@@ -163,9 +198,7 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
     private void OnWritten()
     {
         _writing--;
-        if (_writing > 0)
-            return;
-        if (_whole)
+        if (_whole && _writing == 0)
             Finish();
         else if (_askWhenWritten)
             Fetch();
@@ -180,6 +213,11 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
     private sealed class Written : INoSerializationVerificationNeeded
     {
         public static readonly Written Instance = new();
+    }
+
+    private sealed class DueTick : INoSerializationVerificationNeeded
+    {
+        public static readonly DueTick Instance = new();
     }
 
     private sealed class RetryTick : INoSerializationVerificationNeeded

@@ -20,15 +20,20 @@ internal sealed class StateSender : UntypedActor, IWithTimers
     private readonly StateKeys _keys;
     private readonly StateOffer _offer;
     private readonly int _chunkBytes;
+    private readonly int _mostChunks;
     private readonly Action<StateChunk> _send;
 
-    public StateSender(IStoreSnapshot snapshot, StateKeys keys, StateOffer offer, int chunkBytes, Action<StateChunk> send)
-        => (_snapshot, _keys, _offer, _chunkBytes, _send) = (snapshot, keys, offer, chunkBytes, send);
+    /// <param name="memory">The bytes of the chunks that one fetch may get.</param>
+    public StateSender(IStoreSnapshot snapshot, StateKeys keys, StateOffer offer, int chunkBytes, long memory, Action<StateChunk> send)
+    {
+        (_snapshot, _keys, _offer, _chunkBytes, _send) = (snapshot, keys, offer, chunkBytes, send);
+        _mostChunks = (int)Math.Clamp(memory / chunkBytes, StateRange.ChunksPerFetch, FetchWindow.MostChunks);
+    }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(IStoreSnapshot snapshot, StateKeys keys, StateOffer offer, int chunkBytes, Action<StateChunk> send)
-        => Akka.Actor.Props.Create(() => new StateSender(snapshot, keys, offer, chunkBytes, send));
+    public static Props Props(IStoreSnapshot snapshot, StateKeys keys, StateOffer offer, int chunkBytes, long memory, Action<StateChunk> send)
+        => Akka.Actor.Props.Create(() => new StateSender(snapshot, keys, offer, chunkBytes, memory, send));
 
     protected override void PreStart() => StartPatience();
 
@@ -64,7 +69,8 @@ internal sealed class StateSender : UntypedActor, IWithTimers
 
         if (!pairs.Current.Key.AsSpan().SequenceEqual(m.At.Key.Span))
             from = m.At with { Offset = 0 };
-        for (var left = StateRange.ChunksPerFetch - 1; left >= 0 && from is { } start; left--)
+        var chunks = Math.Clamp(m.Chunks, StateRange.ChunksPerFetch, _mostChunks);
+        for (var left = chunks - 1; left >= 0 && from is { } start; left--)
         {
             var pieces = new List<StatePiece>();
             from = StateRange.Take(pairs, start, _chunkBytes, pieces);

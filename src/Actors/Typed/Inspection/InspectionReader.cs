@@ -8,7 +8,8 @@ using Actors.Wire;
 namespace Actors.Typed;
 
 /// <summary>Answers an <see cref="InspectionQuery"/> from the stored rows. It calls neither the application nor its codec.</summary>
-internal sealed class InspectionReader(MachineCall call, IBacklogRows backlog)
+/// <param name="backlog">Null in a prefetch.</param>
+internal sealed class InspectionReader(MachineCall call, IBacklogRows? backlog)
 {
     public const int MaxShownBytes = 256 << 10;
 
@@ -19,6 +20,14 @@ internal sealed class InspectionReader(MachineCall call, IBacklogRows backlog)
     private static readonly CellKind[] Kinds = [CellKind.Dictionary, CellKind.List, CellKind.Set, CellKind.Counter];
 
     private readonly ByteWriter _items = new();
+
+    /// <summary>Reads the rows of a page, with nothing of the replica's state machine.</summary>
+    public static void Prefetch(InspectionQuery query, IStateReader stored)
+    {
+        var call = new MachineCall(JsonCodec.Default);
+        call.Begin(stored, null);
+        new InspectionReader(call, backlog: null).Answer(query);
+    }
 
     public byte[] Answer(InspectionQuery query)
     {
@@ -105,14 +114,14 @@ internal sealed class InspectionReader(MachineCall call, IBacklogRows backlog)
         from kind in Enum.GetValues<RowKind>()
         let range = RowKeys.All(kind)
         let start = Later(position, range.From)
-        where kind is not RowKind.Channel && backlog.MayHaveMark(range.From)
+        where kind is not RowKind.Channel && backlog?.MayHaveMark(range.From) is not false
         where start.AsSpan().SequenceCompareTo(range.To) < 0
         from row in call.State.Scan(start, range.To)
         select (row.Key, row.Value);
 
     private void WriteWaiting(byte[] key, byte[] value)
     {
-        if (backlog.MarkOf(key, value) is not { } mark)
+        if (backlog?.MarkOf(key, value) is not { } mark)
             return;
         var hasCommand = RowKeys.KindOf(key) is RowKind.Message or RowKind.Timer;
         _items.Byte((byte)(InnerLists.PartsOf(BacklogList.Effects).Contains(mark.List) ? BacklogList.Effects : mark.List));

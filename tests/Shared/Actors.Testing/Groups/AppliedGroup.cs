@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Storage;
 using static Actors.Testing.Entries;
 
 namespace Actors.Testing;
@@ -11,6 +10,7 @@ namespace Actors.Testing;
 internal sealed class AppliedGroup : IReplicatedGroup
 {
     private readonly Lock _lock = new();
+    private readonly CachingStore _store = new();
     private readonly Applier _applier;
     private readonly StateSpace _space;
     private readonly LogPosition _session;
@@ -20,7 +20,7 @@ internal sealed class AppliedGroup : IReplicatedGroup
 
     public AppliedGroup(IStateMachine machine)
     {
-        _space = new StateSpace(new InMemoryStore(), Keys.State(0));
+        _space = new StateSpace(_store, Keys.State(0));
         _applier = new Applier(machine, _space, eventsKept: 10_000);
         _applier.Apply(_last = LogEntry.Create(new LogPosition(new Epoch(1), 1), default, 1, new EntryDraft(EntryKind.View, default, 0, 0, default, new ViewRecord(View("n1"), CommitRule.All, Limits).Encode())));
         Append(new EntryDraft(EntryKind.Register, default, 0, 0, default, default));
@@ -31,6 +31,15 @@ internal sealed class AppliedGroup : IReplicatedGroup
 
     /// <summary>The log time from one entry to the next.</summary>
     public TimeSpan Step { get; set; } = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>True lets each query that can have a prefetch find all rows in the store, and none in its cache.</summary>
+    public bool IsCold { get; set; }
+
+    /// <summary>The rows that prefetches have read.</summary>
+    public int PrefetchedRows { get; private set; }
+
+    /// <summary>The rows that queries have read although they had a prefetch.</summary>
+    public int MissedRows { get; private set; }
 
     /// <summary>The changes that were published.</summary>
     public IReadOnlyList<GroupEvent> Changes => Locked(() => _applier.Events.After(0, default));
@@ -50,7 +59,7 @@ internal sealed class AppliedGroup : IReplicatedGroup
     });
 
     public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
-        => Task.FromResult(Locked(() => Reply(_applier.Query(query))));
+        => Task.FromResult(Locked(() => Reply(IsCold ? QueryCold(query) : _applier.Query(query))));
 
     /// <summary>All nodes know a higher level of the state machine. Sessions then last for a century.</summary>
     public void RaiseLevel(int machineLevel, int level = GroupLevel.Newest) => Locked(() =>
@@ -84,6 +93,30 @@ internal sealed class AppliedGroup : IReplicatedGroup
                 yield return change;
             }
         }
+    }
+
+    private Applied QueryCold(ReadOnlyMemory<byte> query)
+    {
+        if (_applier.Prefetches is not { } machine || machine.ReadsOf(query.Span) is QueryReads.InPlace)
+            return _applier.Query(query);
+        for (var flush = 0; flush < 2; flush++)     // the last batch stays in memory
+        {
+            _store.Write(_applier.TakeFlush(), sync: false);
+            _applier.Flushed();
+        }
+
+        var prefetch = machine.PrefetchOf(query, _space);
+        var rows = _space.StoredRows(new ReadTimer(Timing.SystemClock.Instance));
+        _store.EmptyCache();
+        prefetch(rows);
+        rows.Forks.ForEach(fork => fork(rows));
+        var prefetched = _store.Misses;
+        _space.IsPrefetched = true;
+        var answer = _applier.Query(query);
+        _space.IsPrefetched = false;
+        PrefetchedRows += prefetched;
+        MissedRows += _store.Misses - prefetched;
+        return answer;
     }
 
     private T Locked<T>(Func<T> request)

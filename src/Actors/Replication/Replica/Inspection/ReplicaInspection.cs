@@ -115,7 +115,8 @@ internal sealed class ReplicaInspection
         if (_waitingCheck is not { } point || _log.Durable < point.Position.Index)
             return;
         _waitingCheck = null;
-        _context.Actor.ActorOf(ReplicaChecker.Props(point, _log.Base, _environment.Store.Snapshot(), _store.Keys));
+        var checker = ReplicaChecker.Props(point, _log.Base, _environment.Store.Snapshot(), _store.Keys);
+        _context.Actor.ActorOf(checker.WithDispatcher(ActorsConfig.ReadDispatcher));
     }
 
     public void OnChecked(Checked m) => _lastCheck = m.Result;

@@ -8,6 +8,7 @@ internal sealed class ClientResponder(
 {
     private readonly ReplicationEnvironment _environment = context.Environment;
     private readonly GroupSettings _settings = context.Settings;
+    private readonly ParkedReads _parked = new(context, queries);
 
     public PendingWrites Pending { get; } = new() { Budget = context.Environment.RequestBudget?.Uncommitted.Open(context.Settings.Id) };
 
@@ -60,13 +61,24 @@ internal sealed class ClientResponder(
 
     // ---- Reads ----
 
-    /// <summary>Runs a query on the applied state.</summary>
+    /// <summary>Runs a query on the applied state. If it would wait for the disk, it is parked when its reply is to be sent.</summary>
     public Reply ReadNow(Request request)
     {
+        var reply = new Reply(request.Kind, request.Sequence, default, 0, AnswerBudget.Skipped);
+        if (AnswerBudget.IsSpent)
+            return reply;
         var start = context.Now;
-        var result = AnswerBudget.IsSpent ? AnswerBudget.Skipped : AnswerBudget.Count(queries.Run(request), queries.WasOverdue);
+        var result = queries.RunIfWarm(request);
         RepeatedReads.Queried(start, context.Now);
-        return new Reply(request.Kind, request.Sequence, default, 0, result);
+        return result is { } answer
+            ? reply with { Result = AnswerBudget.Count(answer, queries.WasOverdue) }
+            : reply with { ColdRead = new(request) };
+    }
+
+    public void OnPrefetched(Prefetched m)
+    {
+        if (_parked.Take(m))
+            SendReplies(m.Client, 0, [Aged(new Reply(m.Read.Kind, m.Read.Sequence, default, 0, queries.RunPrefetched(m.Read)))]);
     }
 
     public Reply ReadStale(Request request) => WithAge(ReadNow(request));
@@ -91,6 +103,7 @@ internal sealed class ClientResponder(
     /// <param name="number">See <see cref="Replies"/>.</param>
     public void SendReplies(string client, long number, List<Reply> items)
     {
+        ParkColdReads(client, items);
         AnswerBudget.EndBatch(items);
         for (var from = 0; from < items.Count;)
         {
@@ -102,9 +115,20 @@ internal sealed class ClientResponder(
                 ReadsHere = protocol.ReadsHere,
                 Readers = protocol.Readers,
                 IsLossy = _settings.IsLossy,
+                SyncsSlowly = context.SyncsSlowly,
             };
             LargeAnswer.Send(message, client, _environment.Peers, context.Actor.Parent);
             from += count;
+        }
+    }
+
+    private void ParkColdReads(string client, List<Reply> items)
+    {
+        const string TooMany = "too many reads wait for the disk: try again, or give the node more memory";
+        for (var i = 0; i < items.Count; i++)
+        {
+            if (items[i].ColdRead is { } read && !_parked.TryPark(client, read.Value))
+                items[i] = items[i] with { Result = new Applied(Outcome.Overloaded, default, 0, TooMany), ColdRead = null };
         }
     }
 

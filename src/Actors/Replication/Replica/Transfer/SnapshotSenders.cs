@@ -81,11 +81,13 @@ internal sealed class SnapshotSenders(ReplicaContext context, ReplicaStore store
     private IActorRef Start(IStoreSnapshot snapshot, StateOffer offer, NodeId receiver)
     {
         // Each receiver has some chunks on their way, as pieces and as bytes.
-        var affordable = store.Memory.Transfers / (2 * StateRange.ChunksPerFetch * _settings.InitialMembers.Count);
+        var memory = store.Memory.Transfers / (2 * _settings.InitialMembers.Count);
+        var affordable = memory / StateRange.ChunksPerFetch;
         var chunkBytes = (int)Math.Min(_settings.TransferChunkBytes, Math.Max(LeastChunkBytes, affordable));
         var send = context.SenderTo(receiver);
         var hasWarned = false;
-        return context.Actor.ActorOf(StateSender.Props(snapshot, store.StateKeys, offer, chunkBytes, SendChunk));
+        var sender = StateSender.Props(snapshot, store.StateKeys, offer, chunkBytes, memory, SendChunk);
+        return context.Actor.ActorOf(sender.WithDispatcher(ActorsConfig.ReadDispatcher));
 
         void SendChunk(StateChunk chunk)
         {

@@ -141,9 +141,10 @@ internal sealed class SnapshotTransfer(ReplicaContext context, ReplicaStore stor
     {
         StopDownload();
         var ownWriter = new ClosableWriter(writer);
+        var window = new FetchWindow(_settings, _environment.Downloads, store.Memory.Transfers);
         var props = StateReceiver.Props(
-            _environment.Store, ownWriter, SpareKeys, offer, _settings, _environment.Clock, context.SenderTo(source));
-        _download = new Download(context.Actor.ActorOf(props), ownWriter, offer);
+            _environment.Store, ownWriter, SpareKeys, offer, _settings, window, _environment.Clock, context.SenderTo(source));
+        _download = new Download(context.Actor.ActorOf(props.WithDispatcher(ActorsConfig.ReadDispatcher)), ownWriter, offer);
     }
 
     /// <summary>A later download continues with the rows that have arrived.</summary>

@@ -8,8 +8,8 @@ namespace Actors.Persistence;
 
 /// <summary>Sends the writes of many actors as one command. Each write has its own answer.</summary>
 /// <remarks>
-/// A write waits only while others are in flight, and until as many wait as fly. So a single actor never waits. With slow syncs, a
-/// small part of that number is enough, because each wait could miss a sync.
+/// A write waits only while others are in flight, and until as many wait as fly. So a single actor never waits. With slow syncs,
+/// fewer are enough: see <see cref="SlowSyncBatch"/>.
 /// </remarks>
 internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> submit, TimeProvider time)
 {
@@ -34,7 +34,7 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
     /// <inheritdoc cref="GroupReply.SyncsSlowly"/>
     public bool SyncsSlowly { get; set; }
 
-    private int Enough => Math.Min(SyncsSlowly ? _flying / GroupClient.PartsWithSlowSyncs : _flying, MaxWrites);
+    private int Enough => Math.Min(SyncsSlowly ? SlowSyncBatch.For(_flying) : _flying, MaxWrites);
 
     /// <param name="command">A whole <see cref="JournalRequest.Write"/>.</param>
     /// <returns>The answer to that command.</returns>
@@ -119,7 +119,7 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
                 return;
             }
 
-            if (_flying == 0 || SyncsSlowly)
+            if (_flying == 0 || (SyncsSlowly && _waiting.Count >= Enough))
                 Send();
         }
 

@@ -5,9 +5,6 @@ namespace Actors.Replication.Client;
 /// <summary>Decides which calls travel together. Reads and writes never wait for each other.</summary>
 internal sealed partial class GroupClient
 {
-    /// <summary>With slow syncs, the writes under way travel in so many parts. A write that waited for an answer would miss a sync.</summary>
-    internal const int PartsWithSlowSyncs = 8;
-
     private const int MinFullBatch = 16;
     private const int MaxFullBatch = 256;
 
@@ -35,8 +32,8 @@ internal sealed partial class GroupClient
         get
         {
             var awaitsAnswer = _openWrites is { Count: > 0, HasFar: false };
-            var isFullPart = _syncsSlowly && _queue.Count >= _openWrites.Busiest / PartsWithSlowSyncs;
-            return _queue.Count > 0 && MaySend(_queue.Count, _openWrites, awaitsAnswer && !isFullPart);
+            var areEnough = _syncsSlowly && _queue.Count >= SlowSyncBatch.For(_openWrites.Busiest);
+            return _queue.Count > 0 && MaySend(_queue.Count, _openWrites, awaitsAnswer && !areEnough);
         }
     }
 
@@ -46,7 +43,7 @@ internal sealed partial class GroupClient
 
     private OpenMessages OpenOf(Call call) => call.IsOrdered || call.Kind is RequestKind.Register ? _openWrites : _openReads;
 
-    /// <remarks>A full batch never waits. So the calls travel in two halves: the processors work on one while the disks sync the other.</remarks>
+    // A full batch never waits. So the calls travel in two halves: the processors work on one while the disks sync the other.
     private bool MaySend(int calls, OpenMessages open, bool awaitsAnswer)
     {
         var fullBatch = Math.Clamp(open.Busiest / 2, IsShard ? MinFullBatchOfShard : MinFullBatch, MaxFullBatch);

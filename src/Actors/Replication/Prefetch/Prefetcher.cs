@@ -13,6 +13,9 @@ internal sealed record PrefetchOrder(
 /// <summary>Shares a node's disk among the prefetches of all its groups. Its children do the reads, each on a thread that may wait.</summary>
 internal sealed class Prefetcher(SyncTimes syncs, IClock clock) : UntypedActor
 {
+    /// <summary>A faster rebuild would take the processors from the writes, also where the disk has room for it.</summary>
+    private const int MostScanReaders = 6;
+
     private readonly Queue<Work> _lookups = new();
     private readonly Queue<Work> _scans = new();
     private readonly Queue<Work> _forks = new();        // after new scans, so that a short scan need not wait for a long one
@@ -48,8 +51,8 @@ internal sealed class Prefetcher(SyncTimes syncs, IClock clock) : UntypedActor
     private Queue<Work> NextQueue()
     {
         var scans = _scans.Count > 0 ? _scans : _forks;
-        var isTurnOfScans = _lookups.Count == 0 || (_runningScans == 0 && scans.Count > 0);
-        return isTurnOfScans ? scans : _lookups;
+        var scanReaders = _lookups.Count == 0 ? MostScanReaders : 1;
+        return scans.Count > 0 && _runningScans < scanReaders ? scans : _lookups;
     }
 
     private void Start(Work work)

@@ -16,7 +16,7 @@ internal sealed class ReadTimer(IClock clock)
     /// <summary>A read also seems slow when its thread has lost the processor. So it takes three slow reads close together.</summary>
     private const int ColdAbove = 2 * Weight;
 
-    private const int Coldest = 16 * Weight;
+    private const int Coldest = 6 * Weight;
 
     /// <summary>So many quick steps of a scan count as one read.</summary>
     private const int RowsPerBlock = 32;

@@ -8,13 +8,14 @@ internal sealed class ClientResponder(
 {
     private readonly ReplicationEnvironment _environment = context.Environment;
     private readonly GroupSettings _settings = context.Settings;
-    private readonly ParkedReads _parked = new(context, queries);
 
     public PendingWrites Pending { get; } = new() { Budget = context.Environment.RequestBudget?.Uncommitted.Open(context.Settings.Id) };
 
     public RepeatedReads RepeatedReads { get; } = new();
 
     public AnswerBudget AnswerBudget { get; } = new();
+
+    public ParkedReads Parked { get; } = new(context, queries);
 
     // ---- Writes ----
 
@@ -75,10 +76,16 @@ internal sealed class ClientResponder(
             : reply with { ColdRead = new(request) };
     }
 
-    public void OnPrefetched(Prefetched m)
+    public void AnswerPrefetched()
     {
-        if (_parked.Take(m))
-            SendReplies(m.Client, 0, [Aged(new Reply(m.Read.Kind, m.Read.Sequence, default, 0, queries.RunPrefetched(m.Read)))]);
+        foreach (var reads in Parked.TakeReady().GroupBy(each => each.Client, each => each.Read))
+            SendReplies(reads.Key, 0, reads.Select(Run).ToList().ConvertAll(Aged));
+
+        Reply Run(Request read)
+        {
+            var result = AnswerBudget.IsSpent ? AnswerBudget.Skipped : AnswerBudget.Count(queries.RunPrefetched(read), queries.WasOverdue);
+            return new Reply(read.Kind, read.Sequence, default, 0, result);
+        }
     }
 
     public Reply ReadStale(Request request) => WithAge(ReadNow(request));
@@ -127,7 +134,7 @@ internal sealed class ClientResponder(
         const string TooMany = "too many reads wait for the disk: try again, or give the node more memory";
         for (var i = 0; i < items.Count; i++)
         {
-            if (items[i].ColdRead is { } read && !_parked.TryPark(client, read.Value))
+            if (items[i].ColdRead is { } read && !Parked.TryPark(client, read.Value))
                 items[i] = items[i] with { Result = new Applied(Outcome.Overloaded, default, 0, TooMany), ColdRead = null };
         }
     }

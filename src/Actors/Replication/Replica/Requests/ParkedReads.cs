@@ -13,6 +13,7 @@ internal sealed record Prefetched(string Client, Request Read, TimeSpan Deadline
 internal sealed class ParkedReads(ReplicaContext context, QueryRunner queries)
 {
     private readonly HashSet<(string Client, long Sequence)> _parked = [];
+    private List<Prefetched> _ready = [];
 
     /// <summary>Orders the prefetch, unless the read is a copy of a parked one. False when too many reads wait.</summary>
     public bool TryPark(string client, Request read)
@@ -28,6 +29,21 @@ internal sealed class ParkedReads(ReplicaContext context, QueryRunner queries)
         return true;
     }
 
-    /// <summary>False when the client has given up.</summary>
-    public bool Take(Prefetched m) => _parked.Remove((m.Client, m.Read.Sequence)) && context.Now < m.Deadline;
+    /// <summary>The read runs after the messages that are in the mailbox already, so that more answers share a message.</summary>
+    public void OnPrefetched(Prefetched m)
+    {
+        _ready.Add(m);
+        if (_ready.Count == 1)
+            context.Self.Tell(new Ready(), ActorRefs.NoSender);
+    }
+
+    /// <summary>The prefetched reads whose clients still wait.</summary>
+    public List<Prefetched> TakeReady()
+    {
+        (var ready, _ready) = (_ready, []);
+        _parked.ExceptWith(ready.Select(each => (each.Client, each.Read.Sequence)));
+        return ready.FindAll(each => context.Now < each.Deadline);
+    }
+
+    public sealed record Ready : INoSerializationVerificationNeeded;
 }

@@ -40,11 +40,17 @@ internal static class ChildProgram
         }
         catch (OperationCanceledException)
         {
-            using var terminate = Process.Start("kill", ["-TERM", child.Id.ToString(CultureInfo.InvariantCulture)]);
-            if (!child.WaitForExit(TimeToCleanUp))
-                child.Kill();
+            Terminate(child);
             throw;
         }
+    }
+
+    /// <summary>Gives the child 20 s to clean up.</summary>
+    public static void Terminate(Process child)
+    {
+        using var terminate = Process.Start("kill", ["-TERM", child.Id.ToString(CultureInfo.InvariantCulture)]);
+        if (!child.WaitForExit(TimeToCleanUp))
+            child.Kill();
     }
 
     /// <summary>The child's side: parses the order, runs, prints the result.</summary>

@@ -626,10 +626,17 @@ internal static class Program
         var data = new Option<string>("--data") { Description = "The folder for the servers' data; it must be on a disk", DefaultValueFactory = _ => "/var/tmp" };
         command.Options.Add(json);
         command.Options.Add(data);
+        var cloud = new Option<bool>("--cloud") { Description = $"Measure in {CloudProfile.Description}; needs root" };
+        var hasCloud = CloudProfile.Commands.Contains(command.Name);
+        if (hasCloud)
+            command.Options.Add(cloud);
         command.SetAction(async (parsed, cancellation) =>
         {
+            if (hasCloud && parsed.GetValue(cloud) && !CloudProfile.IsOn)
+                return await CloudProfile.RunAsync(args, parsed.GetRequiredValue(data), cancellation);
             using var report = new Report(args, parsed.GetRequiredValue(data), parsed.GetValue(json));
             await run(parsed, report, cancellation);
+            return 0;
         });
         return command;
     }

@@ -59,7 +59,8 @@ internal sealed class Report : IDisposable
     /// <summary>Prints machine and command line, and writes the JSON file.</summary>
     public void Close<T>(T results)
     {
-        var machine = $"{MachineLine()}; {string.Join(", ", _versions)}";
+        var profile = Systems.CloudProfile.IsOn ? $"; in {Systems.CloudProfile.Description}" : "";
+        var machine = $"{MachineLine()}{profile}; {string.Join(", ", _versions)}";
         var command = $"dotnet run -c Release --project tests/Benchmarks/Actors.Benchmarks -- {string.Join(' ', _arguments)}";
         Console.WriteLine();
         Console.WriteLine($"Measured on: {machine}");

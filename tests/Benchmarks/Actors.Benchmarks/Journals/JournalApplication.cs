@@ -30,6 +30,9 @@ internal sealed record JournalOrder(int Seconds, int Warmup, int Entities, strin
 
     /// <summary>The pause between two polls of Akka.Persistence.Sql; null for its default.</summary>
     public int? PollMs { get; init; }
+
+    /// <summary>The setting <c>actors.memory</c>, and PostgreSQL's buffers; null for the usual size.</summary>
+    public int? MemoryMiB { get; init; }
 }
 
 internal sealed record JournalResult(IReadOnlyList<double> EventsPerSecond, double RecoveryMs, double StartSeconds)
@@ -181,6 +184,7 @@ internal static class JournalApplication
         if (order.Provider is null)
         {
             var options = new ReplicationOptions { Cluster = "bench", Node = $"n{order.Node}", DataDirectory = Path.Combine(order.Folder, $"n{order.Node}") };
+            options.Memory = (long?)order.MemoryMiB << 20 ?? options.Memory;
             foreach (var (index, port) in order.Ports.Index())
                 options.Nodes[$"n{index + 1}"] = $"127.0.0.1:{port}";
             akka.WithReplication(options).WithReplicatedPersistence(group => group with { MinInView = 3 });     // no event counts with fewer copies

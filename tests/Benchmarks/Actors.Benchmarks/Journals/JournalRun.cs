@@ -36,7 +36,7 @@ internal static class JournalRun
             ["journal", "synced copies", .. JournalApplication.Writers.Select(count => $"events/s by {count:n0}"), $"recovery of {JournalApplication.History:n0} events", $"start of {order.Entities:n0} entities"],
             results.Select(IReadOnlyList<string> (row) =>
             [
-                row.Key, row.Key is "postgresql" or "sqlite" ? "1" : "3", .. row.Value.EventsPerSecond.Select(rate => $"{rate:n0}"),
+                row.Key, $"{CopiesOf(row.Key)}", .. row.Value.EventsPerSecond.Select(rate => $"{rate:n0}"),
                 $"{row.Value.RecoveryMs:n0} ms", $"{row.Value.StartSeconds:f1} s",
             ]));
         Report.Table(
@@ -73,6 +73,13 @@ internal static class JournalRun
         Environment.SetEnvironmentVariable("DOTNET_TieredPGO", "0");
         Environment.SetEnvironmentVariable("DOTNET_GCgen0size", "4000000");
     }
+
+    private static int CopiesOf(string journal) => journal switch
+    {
+        "postgresql" => PostgresServer.SyncedCopies,
+        "sqlite" => 1,
+        _ => Site.Servers,
+    };
 
     private static Task<T> MeasureAsync<T>(JournalOrder order, CancellationToken cancellation)
         => ChildProgram.RunAsync<JournalOrder, T>(Machine.Loopback, order.Command, order, cancellation);

@@ -29,6 +29,8 @@ internal static class ShopRun
     {
         if (!Environment.IsPrivilegedProcess)
             throw new BenchmarkException("application gives each node a network namespace, which only root may make: run as root");
+        if (CloudProfile.IsOn && options.Parts.Contains(ShopPart.Cut))
+            throw new BenchmarkException("the network of --cloud cannot be cut: name --parts without cut");
         foreach (var system in systems.DistinctBy(system => system.Project))
         {
             if (options.Builds)
@@ -39,7 +41,8 @@ internal static class ShopRun
 
         JournalRun.UseRuntimeOfNodes();
         Report.Progress($"the nodes log to {Directory.CreateDirectory(options.Logs).FullName}");
-        using var network = Network.Create(Network.OfThisProcess, Site.Servers);
+        using var relay = CloudProfile.IsOn ? CloudProfile.NewRelay() : null;
+        using var network = Network.Create(Network.OfThisProcess, Site.Servers, relay);
         var failures = 0;
         var hasRounds = options.Parts.Any(part => part is ShopPart.Start or ShopPart.Rates or ShopPart.Idle);
         var turns = Enumerable.Range(0, options.Rounds).SelectMany(round => round % 2 == 0 ? systems : systems.Reverse());

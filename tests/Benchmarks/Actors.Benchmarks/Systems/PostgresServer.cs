@@ -1,11 +1,13 @@
 namespace Actors.Benchmarks.Systems;
 
-/// <summary>One PostgreSQL server. It syncs each commit.</summary>
+/// <summary>One PostgreSQL server. It syncs each commit. With <see cref="CloudProfile"/>, a standby syncs it too.</summary>
 internal sealed class PostgresServer : IDisposable
 {
     private const string Versions = "/usr/lib/postgresql";
 
     private readonly ServerProcess _server;
+    private readonly Func<ServerProcess> _copyServer;
+    private ServerProcess? _standby;
 
     /// <summary>Creates a database in an empty folder, and starts its server.</summary>
     /// <param name="address">Loopback, or an address in a private network. The server asks for no password.</param>
@@ -25,15 +27,31 @@ internal sealed class PostgresServer : IDisposable
 
         env.Run(
             [.. asUser, $"{programs}/initdb", "--no-sync", "--no-locale", "--encoding=UTF8", "--auth=trust", "--username=bench", folder]);
-        File.AppendAllText(Path.Combine(folder, "pg_hba.conf"), $"host all bench {address}/24 trust\n");
-        File.AppendAllLines(Path.Combine(folder, "postgresql.conf"), settings);
+        File.AppendAllText(Path.Combine(folder, "pg_hba.conf"), $"host all,replication bench {address}/24 trust\n");
+        string[] waits = CloudProfile.IsOn ? ["synchronous_standby_names = '*'", "wal_keep_size = 4GB"] : [];
+        File.AppendAllLines(Path.Combine(folder, "postgresql.conf"), [.. settings, .. waits]);
         Version = env.Run($"{programs}/postgres", "--version").Trim();
         Connection = $"Host={address};Port={port};Username=bench;Database=postgres";
-        _server = new ServerProcess(
-            "postgres",
-            [.. asUser, $"{programs}/postgres", "-D", folder, "-h", address, "-p", $"{port}", "-k", "", "-N", $"{connections}"]);
-        _server.Start();
+        _server = Start(folder, port);
+        _copyServer = () =>
+        {
+            var copy = Directory.CreateDirectory($"{folder}-synchronous").FullName;
+            env.Run("chmod", "700", copy);
+            env.Run("chown", $"--reference={folder}", copy);
+            env.Run([.. asUser, $"{programs}/pg_basebackup", "-h", address, "-p", $"{port}", "-U", "bench", "-RN", "-cfast", "-D", copy]);
+            return Start(copy, Site.FreePorts(1)[0]);
+        };
+
+        ServerProcess Start(string data, int at)
+        {
+            var server = new ServerProcess(
+                "postgres", [.. asUser, $"{programs}/postgres", "-D", data, "-h", address, "-p", $"{at}", "-k", "", "-N", $"{connections}"]);
+            server.Start();
+            return server;
+        }
     }
+
+    public static int SyncedCopies => CloudProfile.IsOn ? 2 : 1;
 
     public string Version { get; }
 
@@ -41,14 +59,29 @@ internal sealed class PostgresServer : IDisposable
 
     public int Pid => _server.Pid;
 
-    public Task ReadyAsync(CancellationToken cancellation) => Wait.ForAsync(
-        "PostgreSQL: not ready", [_server],
-        () => Task.FromResult(_server.Tail.Contains("ready to accept", StringComparison.Ordinal) ? _server : null), cancellation);
+    public async Task ReadyAsync(CancellationToken cancellation)
+    {
+        await AwaitLineAsync("ready to accept");
+        if (!CloudProfile.IsOn)
+            return;
+        _standby = _copyServer();
+        await AwaitLineAsync("is now a synchronous standby");
+
+        Task AwaitLineAsync(string text) => Wait.ForAsync(
+            $"PostgreSQL has not logged '{text}'", [_server],
+            () => Task.FromResult(_server.Tail.Contains(text, StringComparison.Ordinal) ? _server : null), cancellation);
+    }
 
     public void Dispose()
     {
-        if (!_server.HasExited)
-            _server.StopBy("QUIT");       // ends its children, and waits for no client
-        _server.Dispose();
+        Stop(_server);
+        Stop(_standby);
+    }
+
+    private static void Stop(ServerProcess? server)
+    {
+        if (server is { HasExited: false })
+            server.StopBy("QUIT");       // ends its children, and waits for no client
+        server?.Dispose();
     }
 }

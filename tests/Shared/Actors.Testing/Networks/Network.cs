@@ -10,9 +10,10 @@ namespace Actors.Testing;
 /// <param name="Count">How many nodes there are; their numbers begin at 1.</param>
 internal sealed record Network(string Prefix, int Count) : IDisposable
 {
-    /// <summary>The address of the hub, for a client that reaches every node; only with a bridge.</summary>
-    public static readonly string HubAddress = Address(254);
+    /// <summary>The address of the hub, for a client that reaches every node.</summary>
+    public static readonly string HubAddress = Address(HubNumber);
 
+    private const int HubNumber = 254;
     private const string Bridge = "br0";
     private const string Island = "br1";
     private const string NodeLink = "eth0";
@@ -79,6 +80,19 @@ internal sealed record Network(string Prefix, int Count) : IDisposable
             Ip($"-n {Namespace(from)} neighbour delete {Address(to)} dev {NodeLink}");
     }
 
+    /// <summary>Sends the first node's packets for 127.0.0.1 through the relay, which finds that node by the last byte.</summary>
+    public void RelayLoopback()
+    {
+        const string Settings = $"/proc/sys/net/ipv4/conf/{NodeLink}";
+        var name = Namespace(1);
+        Ip($"netns exec {name} sh -c \"echo 1 >{Settings}/route_localnet && echo 1 >{Settings}/accept_local\"");
+        Ip($"-n {name} link set {NodeLink} mtu 60000 txqueuelen 5000");
+        Ip($"-n {name} route add 127.0.0.1 dev {NodeLink} src 127.0.0.1 table 9");
+        Ip($"-n {name} rule add pref 9 iif lo to 127.0.0.1 table 9");
+        Ip($"-n {name} rule add pref 10 table local");
+        Ip($"-n {name} rule del pref 0");
+    }
+
     /// <summary>Bytes that a node has sent to others so far, with all headers.</summary>
     public long BytesSent(int node)
     {
@@ -104,8 +118,10 @@ internal sealed record Network(string Prefix, int Count) : IDisposable
         Ip($"netns add {Hub}");
         Ip($"-n {Hub} link set lo up");
         Ip($"-n {Hub} link add {Bridge} type bridge");
-        Ip($"-n {Hub} addr add {HubAddress}/24 dev {Bridge}");
-        Ip($"-n {Hub} link set {Bridge} up");
+        relay?.Join(HubNumber, Hub, NodeLink);
+        var hubLink = relay is null ? Bridge : NodeLink;
+        Ip($"-n {Hub} addr add {HubAddress}/24 dev {hubLink}");
+        Ip($"-n {Hub} link set {hubLink} up");
         Ip($"-n {Hub} link add {Island} type bridge");
         Ip($"-n {Hub} link set {Island} up");
         for (var node = 1; node <= Count; node++)

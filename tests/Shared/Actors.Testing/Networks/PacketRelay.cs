@@ -14,14 +14,14 @@ internal sealed class PacketRelay(int seed) : IDisposable
     private readonly BlockingCollection<(long At, FileStream To, byte[] Packet)> _delayed = [];
     private volatile bool _stopped;
     private int _lossPercent;
-    private int _delayMs;
+    private double _delayMs;
 
     public long Carried { get; private set; }
 
     public long Lost { get; private set; }
 
     /// <summary>From now on this many of a hundred packets are lost, and the others arrive so much later.</summary>
-    public void Degrade(int lossPercent, int delayMs) => (_lossPercent, _delayMs) = (lossPercent, delayMs);
+    public void Degrade(int lossPercent, double delayMs) => (_lossPercent, _delayMs) = (lossPercent, delayMs);
 
     /// <summary>Connects a node by an interface of this name in its namespace; its address is given afterwards.</summary>
     public void Join(int node, string networkNamespace, string interfaceName)
@@ -70,7 +70,7 @@ internal sealed class PacketRelay(int seed) : IDisposable
                 return;
             }
 
-            _delayed.Add((Stopwatch.GetTimestamp() + _delayMs * Stopwatch.Frequency / 1000, to, packet));
+            _delayed.Add((Stopwatch.GetTimestamp() + (long)(_delayMs * Stopwatch.Frequency / 1000), to, packet));
         }
     }
 

@@ -10,6 +10,9 @@ internal sealed record VisitOptions(IReadOnlyList<int> Ids, int Seconds, int Rou
 /// <summary>Fills both journals at each size, and then lets all of them take turns.</summary>
 internal sealed class VisitRun(VisitOptions options, Report report, CancellationToken cancellation) : IDisposable
 {
+    private const int BytesPerId = 3_500;
+    private const int LeastMemoryMiB = 32;
+
     private readonly List<(VisitedJournal Journal, Column Column)> _journals = [];
 
     public async Task RunAsync()
@@ -68,7 +71,12 @@ internal sealed class VisitRun(VisitOptions options, Report report, Cancellation
     private Task FillAsync(string name, int ids, Func<JournalOrder, VisitedJournal> create)
     {
         var folder = Site.Loopback(report.DataFolder).NewFolder(name);
-        var journal = create(new JournalOrder(options.Seconds, Warmup: 0, ids, folder) { Ports = Site.FreePorts(3) });
+        var tenthOfRows = (int)((long)ids * BytesPerId / CloudProfile.DataPerMemory >> 20);
+        var journal = create(new JournalOrder(options.Seconds, Warmup: 0, ids, folder)
+        {
+            Ports = Site.FreePorts(3),
+            MemoryMiB = CloudProfile.IsOn ? Math.Max(LeastMemoryMiB, tenthOfRows) : null,
+        });
         var column = new Column(name, ids, []);
         _journals.Add((journal, column));
         Report.Progress($"{column}: filling");

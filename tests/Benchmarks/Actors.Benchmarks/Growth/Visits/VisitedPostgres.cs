@@ -20,7 +20,7 @@ internal sealed class VisitedPostgres(JournalOrder order, Report report) : Visit
     // The buffers equal the default of actors.memory on a machine with 4 GiB or more.
     private readonly PostgresServer _server = new(
         order.Folder, Machine.Loopback.Address, order.Ports[1], connections: 200,
-        "shared_buffers=1GB", "maintenance_work_mem=1GB", "random_page_cost=1.1", "jit=off");
+        $"shared_buffers={order.MemoryMiB ?? 1024}MB", "maintenance_work_mem=1GB", "random_page_cost=1.1", "jit=off");
 
     public override IEnumerable<string> Folders => [order.Folder];
 

@@ -20,6 +20,7 @@ internal sealed class GroupInvariants
     private readonly LossyInvariants? _lossy;           // only for a lossy group: its log is not on disk, and the other checks look at disks
     private readonly GroupSightings? _sightings;        // only for a group that is not lossy
     private readonly QuorumInvariants? _quorums;        // only for a group that decides on its views itself
+    private readonly LateReads _lateReads = new();
     private readonly ReadConfirmations? _reads;         // only for primary-backup
     private readonly VoteInvariants? _votes;            // only for a group that decides on its views itself
     private readonly DirectedInvariants? _directed;     // only for a group whose views come from the directory
@@ -129,8 +130,11 @@ internal sealed class GroupInvariants
     /// </summary>
     public void OnHistoriesPart() => (_areTwo, Applied.IsOver) = (true, true);
 
-    /// <summary>A parked read is answered long after its confirmation. So only its value can be checked.</summary>
-    public void OnReadsMayBeParked() => _reads?.IsOff = true;
+    public void OnReadsMayBeParked()
+    {
+        _lateReads.AreHidden = true;
+        Views?.LateReads.AreHidden = true;
+    }
 
     /// <summary>A message leaves a node.</summary>
     public void OnMessage(ReplicationMessage message)
@@ -156,7 +160,7 @@ internal sealed class GroupInvariants
             case Append m: OnAppend(m); break;
             case Appended m: OnAppended(m); break;
             case Mismatch m: OnMismatch(m); break;
-            case Replies m: OnReplies(m); break;
+            case Replies m: OnReplies(_lateReads.Filter(m)); break;
             case RequestVote { Pre: false } m: _quorums?.OnCandidate(m.From, m.Epoch); break;
             case Vote { Pre: false, Granted: true } m: OnVote(m); break;
             case ViewChanged m: OnView(m); break;

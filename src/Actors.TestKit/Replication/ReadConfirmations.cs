@@ -23,8 +23,6 @@ internal sealed class ReadConfirmations(Simulation simulation)
     private readonly Dictionary<Epoch, View> _views = [];               // the views of the directory
     private long _order;
 
-    public bool IsOff { get; set; }
-
     /// <summary>A replica has read its state for a query.</summary>
     public void OnQuery(NodeId node) => _queried[node] = simulation.Now;
 
@@ -73,7 +71,7 @@ internal sealed class ReadConfirmations(Simulation simulation)
     /// <summary>A replica answers a client.</summary>
     public void OnReplies(Replies m)
     {
-        foreach (var reply in IsOff ? [] : m.Items)
+        foreach (var reply in m.Items)
         {
             if (reply is { Kind: RequestKind.Read, Result.Outcome: Outcome.Ok or Outcome.Failed })
                 RequireAlone(m.From);

@@ -41,6 +41,8 @@ internal sealed class ViewInvariants
 
     public ViewHistory History => _views;
 
+    public LateReads LateReads { get; } = new();
+
     private bool IsChain => _settings.Protocol is Protocol.Chain;
 
     /// <summary>The replica of the present step. Null in the step of another actor.</summary>
@@ -180,7 +182,7 @@ internal sealed class ViewInvariants
             return;
         RequireNotStale(run, message);
         if (message is Replies replies)
-            OnReplies(run, replies);
+            OnReplies(run, LateReads.Filter(replies));
         else if (message is ViewChanged)
             run.ToldAt = run.Now;
         else if (message is Awake)

@@ -10,7 +10,7 @@ internal sealed record PrefetchOrder(
     Prefetch Prefetch, StoredRows Rows, QueryReads Reads, TimeSpan Deadline, IActorRef ReplyTo, object Completion)
     : INoSerializationVerificationNeeded;
 
-/// <summary>Shares a node's disk among the prefetches of all its groups. Its children do the reads, each on a thread that may wait.</summary>
+/// <summary>Shares a node's disk among the prefetches of all its groups. Its children read, on threads that may wait.</summary>
 internal sealed class Prefetcher(SyncTimes syncs, IClock clock) : UntypedActor
 {
     /// <summary>A faster rebuild would take the processors from the writes, also where the disk has room for it.</summary>

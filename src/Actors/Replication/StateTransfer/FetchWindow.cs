@@ -13,7 +13,7 @@ internal sealed class Downloads
 }
 
 /// <summary>Decides how many chunks one fetch asks for. Each fetch costs a round trip and a sync.</summary>
-/// <remarks>Heartbeats wait behind the chunks. So the window grows only while a fetch passes the link within a heartbeat interval.</remarks>
+/// <remarks>Heartbeats wait behind the chunks. So the window grows only while a fetch arrives within a heartbeat interval.</remarks>
 /// <param name="memory">See <see cref="Storage.GroupMemory.Transfers"/>.</param>
 internal sealed class FetchWindow(GroupSettings settings, Downloads downloads, long memory)
 {

@@ -53,7 +53,7 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>A comparison reads the store, so all writes must be done. Otherwise the disk and the network work at the same time.</summary>
+    /// <summary>A comparison reads the store, so all writes must be done. Otherwise disk and network work side by side.</summary>
     private bool MayFetch => _writing <= (_isClearAhead ? _window.Chunks : 0);
 
     public static Props Props(

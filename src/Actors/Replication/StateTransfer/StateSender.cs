@@ -32,7 +32,8 @@ internal sealed class StateSender : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(IStoreSnapshot snapshot, StateKeys keys, StateOffer offer, int chunkBytes, long memory, Action<StateChunk> send)
+    public static Props Props(
+        IStoreSnapshot snapshot, StateKeys keys, StateOffer offer, int chunkBytes, long memory, Action<StateChunk> send)
         => Akka.Actor.Props.Create(() => new StateSender(snapshot, keys, offer, chunkBytes, memory, send));
 
     protected override void PreStart() => StartPatience();

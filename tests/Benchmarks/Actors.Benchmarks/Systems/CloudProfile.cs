@@ -40,7 +40,8 @@ internal static class CloudProfile
             using var relay = NewRelay();
             using var network = Network.Create(Network.OfThisProcess, count: 1, relay);
             network.RelayLoopback();
-            string[] disks = [SlowDisks.Compile(tools.FullName), "--cloud", Path.TrimEndingDirectorySeparator(Path.GetFullPath(dataParent))];
+            var data = Path.TrimEndingDirectorySeparator(Path.GetFullPath(dataParent));
+            string[] disks = [SlowDisks.Compile(tools.FullName), "--cloud", data];
             var line = (Machine.In(network, 1) with { Launcher = disks }).CommandLine([.. ChildProgram.CommandLine, .. arguments]);
             using var child = Process.Start(new ProcessStartInfo(line[0], line[1..]) { Environment = { [Variable] = "1" } })!;
             using var atCancel = cancellation.Register(() => ChildProgram.Terminate(child));

@@ -45,7 +45,8 @@ internal sealed class PostgresServer : IDisposable
         ServerProcess Start(string data, int at)
         {
             var server = new ServerProcess(
-                "postgres", [.. asUser, $"{programs}/postgres", "-D", data, "-h", address, "-p", $"{at}", "-k", "", "-N", $"{connections}"]);
+                "postgres",
+                [.. asUser, $"{programs}/postgres", "-D", data, "-h", address, "-p", $"{at}", "-k", "", "-N", $"{connections}"]);
             server.Start();
             return server;
         }

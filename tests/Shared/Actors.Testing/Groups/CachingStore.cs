@@ -16,7 +16,8 @@ internal sealed class CachingStore : IStore
     public byte[]? Get(Table table, ReadOnlySpan<byte> key) =>
         _rows.Get(table, key) is { } value ? Cache(new(key.ToArray(), value)).Value : null;
 
-    public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(Table table, byte[] from, byte[]? to) => _rows.Scan(table, from, to).Select(Cache);
+    public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(Table table, byte[] from, byte[]? to) =>
+        _rows.Scan(table, from, to).Select(Cache);
 
     public IStoreSnapshot Snapshot() => _rows.Snapshot();
 

@@ -188,13 +188,15 @@ internal sealed partial class ShardMachine(
         var records = new List<KeyValuePair<byte[], byte[]>>();
         var isLast = scan.To is not null && (served.To is null || scan.To.AsSpan().SequenceCompareTo(served.To) <= 0);
         var end = isLast ? scan.To : served.To;
-        var (next, scanned, bytes) = (isLast ? null : end, 0, 0);
+        var (next, scanned, scannedBytes, bytes) = (isLast ? null : end, 0, 0, 0);
         foreach (var (place, record) in state.Scan(scan.From.ToArray(), end))
         {
             var key = place[order.LengthIn(place)..];
             var isWanted = key.AsSpan().StartsWith(scan.Prefix.Span);
             var size = isWanted ? KeyValueCodec.EntryLength(key, record, scan.KeysOnly) : 0;
-            if (++scanned > MaxScanned || (isWanted && (records.Count == scan.Limit || (records.Count > 0 && bytes + size > KeyValueLimits.MaxPageBytes))))
+            var hasWorkedEnough = ++scanned > MaxScanned || scannedBytes >= KeyValueLimits.MaxScannedBytes;
+            var isFull = records.Count == scan.Limit || (records.Count > 0 && bytes + size > KeyValueLimits.MaxPageBytes);
+            if (hasWorkedEnough || (isWanted && isFull))
             {
                 next = place;
                 break;
@@ -203,6 +205,7 @@ internal sealed partial class ShardMachine(
             if (isWanted)
                 records.Add(new(key, record));
             bytes += size;
+            scannedBytes += record.Length;
         }
 
         var head = new ByteWriter();

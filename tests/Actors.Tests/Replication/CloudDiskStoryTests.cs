@@ -1,5 +1,7 @@
+using System.Buffers;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.KeyValue;
 using Actors.Replication.StateTransfer;
 using Actors.TestKit;
 using static Actors.Tests.SimulationTests.TestActors;
@@ -35,6 +37,31 @@ public sealed class CloudDiskStoryTests
         Assert.InRange(reads.Max(read => read.Took), Ms(2), Keys * Ms(2) / 5);
         Assert.InRange(writes.Max(write => write.Took), TimeSpan.Zero, Ms(15));
         Assert.Equal(epoch, story.Epoch);
+    }
+
+    [Theory]
+    [InlineData(ReadMode.Linearizable, 0)]
+    [InlineData(ReadMode.Stale, 0)]
+    [InlineData(ReadMode.Linearizable, 1)]
+    public void A_hundred_long_scans_take_turns_with_the_writes(ReadMode mode, int readMs)
+    {
+        var (scanTime, scanner) = (Ms(15), (Simulation?)null);
+        using var story = new Story(3, wiring: new SimGroupOptions { Machine = NewMachine }).Begin();
+        Fill(story, Keys, key => $"{key}");
+        scanner = story.Simulation;
+        story.Node(story.Primary).Disk.ColdReadsTake = Ms(readMs);
+        var query = KeyValueCodec.WriteQuery(new KeyValueQuery { Op = KeyValueOp.Scan, Prefix = "k"u8, Limit = Keys });
+
+        var scans = Enumerable.Range(0, 100).Select(_ => story.Ask(story.Primary, query, mode)).ToList();
+        var writes = new List<Answer>();
+        while (!scans.TrueForAll(scan => scan.HasCome))
+            writes.Add(story.Ended(story.Put(story.Primary, "busy", "1")));
+
+        Assert.All(scans, scan => Assert.Equal(Outcome.Ok, scan.Outcome));
+        Assert.InRange(scans.Max(scan => scan.Took), 100 * scanTime, Seconds(3));
+        Assert.InRange(writes.Max(write => write.Took), TimeSpan.Zero, 6 * scanTime);
+
+        IStateMachine NewMachine() => new LongScans(() => scanner?.World.Block(scanTime.Ticks));
     }
 
     [Fact]
@@ -179,4 +206,24 @@ public sealed class CloudDiskStoryTests
     }
 
     private static IEnumerable<NodeId> Members(Story story) => story.Settings.InitialMembers;
+
+    /// <summary>Keys and values, whose scans take processor time.</summary>
+    private sealed class LongScans(Action work) : IStateMachine, IPrefetches
+    {
+        private readonly KeyValueMachine _inner = new();
+
+        public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply) =>
+            _inner.Apply(command, context, reply);
+
+        public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply)
+        {
+            _inner.Query(query, state, reply);
+            if (ReadsOf(query) is QueryReads.Scan)
+                work();
+        }
+
+        public QueryReads ReadsOf(ReadOnlySpan<byte> query) => ((IPrefetches)_inner).ReadsOf(query);
+
+        public Prefetch PrefetchOf(ReadOnlyMemory<byte> query, IStateReader state) => ((IPrefetches)_inner).PrefetchOf(query, state);
+    }
 }

@@ -110,6 +110,13 @@ internal sealed class Story : IDisposable
         return answer;
     }
 
+    public Answer Ask(NodeId at, ReadOnlyMemory<byte> query, ReadMode mode)
+    {
+        var answer = new Answer(() => Simulation.Now);
+        _group.ClientOn(at)(new Query(query, mode, null, answer.Complete));
+        return answer;
+    }
+
     public string? Value(Answer got)
     {
         var result = KeyValueCodec.ReadGetReply(Ended(got).Reply!.Value);

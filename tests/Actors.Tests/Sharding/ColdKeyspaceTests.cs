@@ -46,6 +46,21 @@ public sealed class ColdKeyspaceTests
         Assert.True(shard.PrefetchedRows > 20);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_page_reads_a_few_megabytes_at_most_also_when_it_returns_no_values(bool isKeyspace)
+    {
+        var orders = new MovingKeyspace(new PlaceOrder(1, IsSorted: true));
+        var keys = isKeyspace ? orders.Keys : new KeyValueClient(new AppliedGroup(new KeyValueMachine()));
+        for (var key = 0; key < 150; key++)
+            await keys.PutAsync($"k{key:000}", new string('v', 60_000));
+
+        var pages = await keys.ScanPagesAsync("k"u8.ToArray(), keysOnly: true).ToListAsync();
+
+        Assert.Equal([70, 70, 10], pages.Select(page => page.Entries.Count));
+    }
+
     private static async Task<int> CountAsync(KeyValueClient keys) =>
         (await keys.ScanPagesAsync("k"u8.ToArray()).ToListAsync()).Sum(page => page.Entries.Count);
 }

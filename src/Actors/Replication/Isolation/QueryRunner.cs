@@ -62,7 +62,7 @@ internal sealed class QueryRunner(Applier applier, IClock clock, TimeSpan longes
         return answer;
     }
 
-    private QueryReads ReadsOf(in Request read) => applier.Prefetches?.ReadsOf(read.Payload.Span) ?? QueryReads.InPlace;
+    public QueryReads ReadsOf(in Request read) => applier.Prefetches?.ReadsOf(read.Payload.Span) ?? QueryReads.InPlace;
 
     private ReadTimer? TimerOf(QueryReads reads) => reads switch
     {

@@ -21,6 +21,9 @@ public static class KeyValueLimits
     /// <summary>The largest size of the entries of one page in bytes, including lengths and revisions. A larger entry is a page of its own.</summary>
     public const int MaxPageBytes = 65_536;
 
+    /// <summary>A page also ends when it has read so many bytes, most of which it may have left out.</summary>
+    internal const int MaxScannedBytes = 4 << 20;
+
     /// <summary>The largest number of conditions and changes in one transaction.</summary>
     public const int MaxTransactionSteps = 128;
 

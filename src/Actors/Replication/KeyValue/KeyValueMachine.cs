@@ -137,14 +137,16 @@ public sealed partial class KeyValueMachine : IStateMachine, IQuotesData, INeeds
     private static void Scan(in KeyValueQuery scan, IStateReader state, IBufferWriter<byte> reply)
     {
         var records = new List<KeyValuePair<byte[], byte[]>>();
-        var bytes = 0;
+        var (bytes, scannedBytes) = (0, 0);
         var more = false;
         foreach (var pair in Range(scan, state))
         {
             bytes += KeyValueCodec.EntryLength(pair.Key, pair.Value, scan.KeysOnly);
-            more = records.Count == scan.Limit || (records.Count > 0 && bytes > KeyValueLimits.MaxPageBytes);
+            var isLarge = bytes > KeyValueLimits.MaxPageBytes || scannedBytes >= KeyValueLimits.MaxScannedBytes;
+            more = records.Count == scan.Limit || (records.Count > 0 && isLarge);
             if (more)
                 break;
+            scannedBytes += pair.Value.Length;
             records.Add(pair);
         }
 

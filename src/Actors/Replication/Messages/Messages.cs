@@ -269,8 +269,8 @@ internal sealed record Requests(GroupId Group, string ReplyTo, long Number, LogP
 /// <param name="Session">The session of the request. For Register it is the new session.</param>
 internal readonly record struct Reply(RequestKind Kind, long Sequence, LogPosition Session, long AgeMs, Applied Result)
 {
-    /// <summary>The request of a read that has not run, because it needs a prefetch. Such a reply never leaves its replica.</summary>
-    internal StrongBox<Request>? ColdRead { get; init; }
+    /// <summary>The request of a read that is to be parked. Such a reply never leaves its replica.</summary>
+    internal StrongBox<Request>? Unread { get; init; }
 }
 
 /// <summary>Replica → client: replies. Each names the kind and number of its request.</summary>

@@ -18,8 +18,8 @@ internal sealed class ReadTimer(IClock clock)
 
     private const int Coldest = 6 * Weight;
 
-    /// <summary>So many quick steps of a scan count as one read.</summary>
-    private const int RowsPerBlock = 32;
+    /// <summary>The quick steps of a scan count as one read for each block of the store.</summary>
+    private const int BlockBytes = 4 << 10;
 
     private volatile int _score;
 
@@ -41,13 +41,16 @@ internal sealed class ReadTimer(IClock clock)
         using var rows = store.Scan(Table.State, from, to).GetEnumerator();
         var hasRow = rows.MoveNext();
         End(start);
-        for (var step = 1; hasRow; step++)
+        for (var bytes = 0; hasRow;)
         {
+            bytes += rows.Current.Key.Length + rows.Current.Value.Length;
             yield return rows.Current;
             start = Begin(endsWhenCold);
             hasRow = rows.MoveNext();
-            if (step % RowsPerBlock == 0 || clock.Elapsed - start >= SlowRead)
-                End(start);
+            if (bytes < BlockBytes && clock.Elapsed - start < SlowRead)
+                continue;
+            End(start);
+            bytes = 0;
         }
     }
 

@@ -170,8 +170,8 @@ internal abstract partial class Replica
             // The disk.
             case ReplicaStore.FlushTick: OnFlushTick(); break;
             case ReplicaStore.Flushed: OnFlushed(); break;
-            case Prefetched m: _clients.Parked.OnPrefetched(m); break;
-            case ParkedReads.Ready: _clients.AnswerPrefetched(); break;
+            case ParkedRead m: _clients.Parked.Enqueue(m); break;
+            case ParkedReads.Turn: _clients.AnswerParked(); break;
             case StoreFailed m: throw new StoreFailedException(m.Reason);
             case GroupMemory m: _store.LimitBuffers(m); break;
             case ReceiverSilent m: _transfer.Senders.OnReceiverSilent(m, Sender); break;

@@ -62,29 +62,26 @@ internal sealed class ClientResponder(
 
     // ---- Reads ----
 
-    /// <summary>Runs a query on the applied state. If it would wait for the disk, it is parked when its reply is to be sent.</summary>
+    /// <summary>Runs a query on the applied state. If it would stall the group, it is parked when its reply is to be sent.</summary>
     public Reply ReadNow(Request request)
     {
         var reply = new Reply(request.Kind, request.Sequence, default, 0, AnswerBudget.Skipped);
         if (AnswerBudget.IsSpent)
             return reply;
         var start = context.Now;
-        var result = queries.RunIfWarm(request);
+        var result = Parked.RunIfQuick(request);
         RepeatedReads.Queried(start, context.Now);
         return result is { } answer
             ? reply with { Result = AnswerBudget.Count(answer, queries.WasOverdue) }
-            : reply with { ColdRead = new(request) };
+            : reply with { Unread = new(request) };
     }
 
-    public void AnswerPrefetched()
+    public void AnswerParked()
     {
-        foreach (var reads in Parked.TakeReady().GroupBy(each => each.Client, each => each.Read))
-            SendReplies(reads.Key, 0, reads.Select(Run).ToList().ConvertAll(Aged));
-
-        Reply Run(Request read)
+        foreach (var answers in Parked.TakeTurn(AnswerBudget).GroupBy(each => each.Parked.Client))
         {
-            var result = AnswerBudget.IsSpent ? AnswerBudget.Skipped : AnswerBudget.Count(queries.RunPrefetched(read), queries.WasOverdue);
-            return new Reply(read.Kind, read.Sequence, default, 0, result);
+            var replies = answers.Select(each => new Reply(each.Parked.Read.Kind, each.Parked.Read.Sequence, default, 0, each.Answer));
+            SendReplies(answers.Key, 0, [.. replies.Select(Aged)]);
         }
     }
 
@@ -110,7 +107,7 @@ internal sealed class ClientResponder(
     /// <param name="number">See <see cref="Replies"/>.</param>
     public void SendReplies(string client, long number, List<Reply> items)
     {
-        ParkColdReads(client, items);
+        ParkReads(client, items);
         AnswerBudget.EndBatch(items);
         for (var from = 0; from < items.Count;)
         {
@@ -129,13 +126,13 @@ internal sealed class ClientResponder(
         }
     }
 
-    private void ParkColdReads(string client, List<Reply> items)
+    private void ParkReads(string client, List<Reply> items)
     {
-        const string TooMany = "too many reads wait for the disk: try again, or give the node more memory";
+        const string TooMany = "too many reads wait for the disk or for scans: try again, or give the node more memory";
         for (var i = 0; i < items.Count; i++)
         {
-            if (items[i].ColdRead is { } read && !Parked.TryPark(client, read.Value))
-                items[i] = items[i] with { Result = new Applied(Outcome.Overloaded, default, 0, TooMany), ColdRead = null };
+            if (items[i].Unread is { } read && !Parked.TryPark(client, read.Value))
+                items[i] = items[i] with { Result = new Applied(Outcome.Overloaded, default, 0, TooMany), Unread = null };
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Actors.Membership;
 using Actors.Replication;
@@ -7,6 +8,7 @@ namespace Actors.Testing;
 
 /// <summary>A group with one member, whose entries are applied at once, with their sessions and tokens.</summary>
 /// <remarks>Watches run on other threads than their test, so each request takes a lock.</remarks>
+[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The store is in memory.")]
 internal sealed class AppliedGroup : IReplicatedGroup
 {
     private readonly Lock _lock = new();

@@ -151,7 +151,7 @@ internal sealed class LeaseRenewer
         }
     }
 
-    /// <summary>Gives up the lease for ever. With the returned command, the other members need not wait for its end.</summary>
+    /// <summary>Ends this member's lease for ever. The returned command tells the others, so that they need not wait.</summary>
     public RosterCommand End()
     {
         lock (_lock)

@@ -8,7 +8,7 @@ using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.ReplicationTests;
 
-/// <summary>Stories of groups whose disks take milliseconds for each sync and each read.</summary>
+/// <summary>In these stories, each sync and each read of a disk takes milliseconds.</summary>
 public sealed class CloudDiskStoryTests
 {
     private const int Keys = 400;
@@ -207,7 +207,7 @@ public sealed class CloudDiskStoryTests
 
     private static IEnumerable<NodeId> Members(Story story) => story.Settings.InitialMembers;
 
-    /// <summary>Keys and values, whose scans take processor time.</summary>
+    /// <summary>A key-value machine that calls <paramref name="work"/> in each scan.</summary>
     private sealed class LongScans(Action work) : IStateMachine, IPrefetches
     {
         private readonly KeyValueMachine _inner = new();

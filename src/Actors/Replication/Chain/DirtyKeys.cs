@@ -55,7 +55,7 @@ internal sealed class DirtyKeys(Applier applier, QueryRunner queries) : IStateRe
         if (_allDirty > applier.Position.Index)
             return null;
         _isTouched = false;
-        var answer = queries.RunIfWarm(read, this);
+        var answer = queries.RunIfWarm(read, queries.ReadsOf(read), this);
         return _isTouched && !queries.WasOverdue ? null : answer;
     }
 

@@ -25,10 +25,11 @@ internal sealed class QueryRunner(Applier applier, IClock clock, TimeSpan longes
     public bool WasOverdue => _deadline.Overrun is not QueryOverrun.None;
 
     /// <summary>Null when the query needs a prefetch, because queries of its kind wait for the disk at present.</summary>
+    /// <param name="reads">From <see cref="ReadsOf"/>.</param>
     /// <param name="through">See <see cref="Applier.Query"/>.</param>
-    public Applied? RunIfWarm(in Request read, IStateReader? through = null)
+    public Applied? RunIfWarm(in Request read, QueryReads reads, IStateReader? through = null)
     {
-        var timer = TimerOf(ReadsOf(read));
+        var timer = TimerOf(reads);
         if (timer is { IsCold: true })
             return null;
         applier.State.Timer = timer;

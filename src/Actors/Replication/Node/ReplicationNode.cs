@@ -74,9 +74,9 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         ? child
         : Context.ActorOf(Operations.FrozenStates.Props(_environment), "frozen");
 
-    private IActorRef Prefetcher => Context.Child("prefetcher") is var child && !child.IsNobody()
+    private IActorRef Prefetches => Context.Child("prefetches") is var child && !child.IsNobody()
         ? child
-        : Context.ActorOf(Replication.Prefetcher.Props(_environment.Syncs, _environment.Clock), "prefetcher");
+        : Context.ActorOf(PrefetchScheduler.Props(_environment.Syncs, _environment.Clock), "prefetches");
 
     /// <summary>The actor of a node. Create it at top level under <see cref="Name"/>, so that other nodes find its replicas.</summary>
     /// <exception cref="ArgumentException">A setting is out of range. The actor throws it at its start, as an ActorInitializationException.</exception>
@@ -185,7 +185,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case ForClient { Message: Operations.AcceptLoss loss } m: OnRebuild(m.Group, loss); break;
             case ForClient m: ClientOf(m.Group).Tell(m.Message); break;
             case RootChanged m: OnRootChanged(m); break;
-            case PrefetchOrder: Prefetcher.Tell(message); break;
+            case PrefetchOrder: Prefetches.Tell(message); break;
             case StoreWrite: _writer.Tell(message); break;
             case DeleteCopy m: OnDeleteCopy(m); break;
             case CopyDeleted m: OnCopyDeleted(m.Group); break;

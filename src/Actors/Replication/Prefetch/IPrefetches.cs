@@ -13,7 +13,7 @@ internal enum QueryReads
     Scan,
 }
 
-/// <summary>A state machine of the library whose queries can wait for the disk without stopping their group.</summary>
+/// <summary>Lets other threads read the disk for a query, so that the replica can go on. Only built-in machines have it.</summary>
 /// <remarks>
 /// A prefetch brings the rows of a query into the store's cache, and the replica then runs the query. So a wrong prefetch costs only
 /// time. A <see cref="ColdStateException"/> may end such a query at any read, so the query must leave its fields in order.
@@ -30,5 +30,5 @@ internal interface IPrefetches
 /// <summary>Reads rows, only to bring them into the store's cache. Its exceptions are ignored.</summary>
 internal delegate void Prefetch(IStateReader stored);
 
-/// <summary>Ends a query whose reads have turned out to wait for the disk. It runs again after a prefetch.</summary>
+/// <summary>Ends a query when the store has become slow. The replica runs the query again after a prefetch.</summary>
 internal sealed class ColdStateException() : Exception("the rows of the query are not in memory");

@@ -78,6 +78,7 @@ internal sealed class ClientResponder(
 
     public void AnswerParked()
     {
+        AnswerBudget.EndBatch([]);      // a chain's link may have spent it on answers that it has not sent
         foreach (var answers in Parked.TakeTurn(AnswerBudget).GroupBy(each => each.Parked.Client))
         {
             var replies = answers.Select(each => new Reply(each.Parked.Read.Kind, each.Parked.Read.Sequence, default, 0, each.Answer));

@@ -4,7 +4,7 @@ using Akka.Dispatch;
 
 namespace Actors.Replication;
 
-/// <summary>A read that waits. As a message from the prefetcher, it says that the read's rows are in memory now.</summary>
+/// <summary>A read that waits. As a message after a prefetch, it says that the read's rows are in memory now.</summary>
 internal sealed record ParkedRead(string Client, Request Read, TimeSpan Deadline, bool IsPrefetched) : INoSerializationVerificationNeeded;
 
 /// <summary>The reads that wait for their prefetch, and the scans that wait until the replica has handled its other messages.</summary>
@@ -27,10 +27,11 @@ internal sealed class ParkedReads(ReplicaContext context, QueryRunner queries) :
     /// <summary>Null when the read must be parked.</summary>
     public Applied? RunIfQuick(in Request read)
     {
-        var isScan = queries.ReadsOf(read) is QueryReads.Scan;
-        if (isScan && (_scanned >= ScanTurn || _scans.Count > 0))
-            return null;
-        return isScan ? RunScan(read, isPrefetched: false) : queries.RunIfWarm(read);
+        var reads = queries.ReadsOf(read);
+        if (reads is not QueryReads.Scan)
+            return queries.RunIfWarm(read, reads);
+        var mustWait = _scanned >= ScanTurn || _scans.Count > 0;
+        return mustWait ? null : RunScan(read, isPrefetched: false);
     }
 
     /// <summary>Drops the copy of a parked read. False when too many reads wait.</summary>
@@ -87,7 +88,7 @@ internal sealed class ParkedReads(ReplicaContext context, QueryRunner queries) :
     private Applied? RunScan(in Request read, bool isPrefetched)
     {
         var start = context.Now;
-        var answer = isPrefetched ? queries.RunPrefetched(read) : queries.RunIfWarm(read);
+        var answer = isPrefetched ? queries.RunPrefetched(read) : queries.RunIfWarm(read, queries.ReadsOf(read));
         _scanned += context.Now - start;
         if (_scanned >= ScanTurn)
             AskForTurn();

@@ -11,7 +11,7 @@ internal sealed record PrefetchOrder(
     : INoSerializationVerificationNeeded;
 
 /// <summary>Shares a node's disk among the prefetches of all its groups. Its children read, on threads that may wait.</summary>
-internal sealed class Prefetcher(SyncTimes syncs, IClock clock) : UntypedActor
+internal sealed class PrefetchScheduler(SyncTimes syncs, IClock clock) : UntypedActor
 {
     /// <summary>A faster rebuild would take the processors from the writes, also where the disk has room for it.</summary>
     private const int MostScanReaders = 6;
@@ -25,7 +25,7 @@ internal sealed class Prefetcher(SyncTimes syncs, IClock clock) : UntypedActor
     private int _runningScans;
 
     public static Props Props(SyncTimes syncs, IClock clock) =>
-        Akka.Actor.Props.Create(() => new Prefetcher(syncs, clock)).WithDispatcher(ActorsConfig.RelayDispatcher);
+        Akka.Actor.Props.Create(() => new PrefetchScheduler(syncs, clock)).WithDispatcher(ActorsConfig.RelayDispatcher);
 
     protected override void OnReceive(object message)
     {

@@ -82,6 +82,7 @@ public sealed class RocksDbStore : IStore
         ArgumentException.ThrowIfNullOrEmpty(folder);
         ArgumentNullException.ThrowIfNull(identity);
         ArgumentNullException.ThrowIfNull(random);
+        ExtractedLibrary.Load();
         var locked = DataFolder.Lock(folder);
         try
         {

@@ -266,6 +266,17 @@ public sealed class CliTests : CommandTest
     }
 
     [Fact]
+    public async Task The_help_begins_with_five_commands_for_a_newcomer_and_has_each_command_once()
+    {
+        var sections = (await RunAsync([])).Output.ReplaceLineEndings("\n").Split("\n\n")[2..^2]
+            .Select(section => section.Split('\n')[1..].Select(line => line.Trim().Split(' ')[0]).ToList()).ToList();
+
+        Assert.Equal(["up", "status", "put", "get", "kill"], sections[0]);
+        var all = Cli.Root(new Terminal(Stream.Null, Stream.Null, TextWriter.Null, isInteractive: false)).Subcommands;
+        Assert.Equal(all.Select(command => command.Name).Order(), sections.SelectMany(names => names).Order());
+    }
+
+    [Fact]
     public async Task Without_arguments_the_help_has_examples()
     {
         var (exitCode, output, _) = await RunAsync([]);

@@ -36,7 +36,7 @@ public sealed class BroadcastNode : UntypedActor
     /// <summary>The actor of a node. Create it at top level under <see cref="Name"/>, so that other nodes find its participants.</summary>
     /// <exception cref="ArgumentException">A setting is out of range. The actor throws it at its start, as an ActorInitializationException.</exception>
     public static Props Props(BroadcastEnvironment environment, IReadOnlyList<BroadcastSettings> groups) =>
-        Akka.Actor.Props.Create(() => new BroadcastNode(environment, groups)).WithDispatcher(ActorsConfig.RelayDispatcher);
+        LocalProps.Create(() => new BroadcastNode(environment, groups)).WithDispatcher(ActorsConfig.RelayDispatcher);
 
     /// <inheritdoc/>
     protected override void PreStart()
@@ -45,11 +45,11 @@ public sealed class BroadcastNode : UntypedActor
         {
             var props = group.Spec switch
             {
-                { IsByzantine: true } => Akka.Actor.Props.Create(() => new BrachaParticipant(_environment, group, _lives)),
-                { IsPlumtree: true } => Akka.Actor.Props.Create(() => new PlumtreeParticipant(_environment, group, _lives)),
-                { OrderedBy: Orderer.Log } => Akka.Actor.Props.Create(() => new LogParticipant(_environment, group, _lives)),
-                { IsTotal: true } => Akka.Actor.Props.Create(() => new SequencedParticipant(_environment, group, _lives)),
-                _ => Akka.Actor.Props.Create(() => new SpreadParticipant(_environment, group, _lives)),
+                { IsByzantine: true } => LocalProps.Create(() => new BrachaParticipant(_environment, group, _lives)),
+                { IsPlumtree: true } => LocalProps.Create(() => new PlumtreeParticipant(_environment, group, _lives)),
+                { OrderedBy: Orderer.Log } => LocalProps.Create(() => new LogParticipant(_environment, group, _lives)),
+                { IsTotal: true } => LocalProps.Create(() => new SequencedParticipant(_environment, group, _lives)),
+                _ => LocalProps.Create(() => new SpreadParticipant(_environment, group, _lives)),
             };
             _participants[group.Id] = Context.ActorOf(props.WithDispatcher(ActorsConfig.ReplicaDispatcher), $"g-{group.Id}");
         }

@@ -45,7 +45,7 @@ internal sealed partial class DeliveryReceiver : UntypedActor, IWithTimers
     private TimeSpan Now => _environment.Clock.Elapsed;
 
     public static Props Props(string name, IActorRef consumer, IPayloadCodec codec, DeliverySettings settings, DeliveryEnvironment environment)
-        => Akka.Actor.Props.Create(() => new DeliveryReceiver(name, consumer, codec, settings, environment));
+        => LocalProps.Create(() => new DeliveryReceiver(name, consumer, codec, settings, environment));
 
     protected override void OnReceive(object message)
     {

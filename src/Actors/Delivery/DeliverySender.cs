@@ -59,7 +59,7 @@ internal sealed partial class DeliverySender : UntypedActor, IWithTimers
     private bool AtMostOnce => _settings.Guarantee is Guarantee.AtMostOnce;
 
     public static Props Props(NodeId origin, string receiver, IPayloadCodec codec, DeliverySettings settings, DeliveryEnvironment environment)
-        => Akka.Actor.Props.Create(() => new DeliverySender(origin, receiver, codec, settings, environment));
+        => LocalProps.Create(() => new DeliverySender(origin, receiver, codec, settings, environment));
 
     protected override void PreStart()
     {

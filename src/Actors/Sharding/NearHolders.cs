@@ -40,7 +40,7 @@ internal sealed class NearHolders(Keyspace keyspace, NodeId node, IReadOnlyList<
     private TimeProvider Time => keyspace.Time;
 
     public static Props Props(Keyspace keyspace, NodeId node, IReadOnlyList<NodeId> region, IPeers peers)
-        => Akka.Actor.Props.Create(() => new NearHolders(keyspace, node, region, peers)).WithDispatcher(ActorsConfig.RelayDispatcher);
+        => LocalProps.Create(() => new NearHolders(keyspace, node, region, peers)).WithDispatcher(ActorsConfig.RelayDispatcher);
 
     protected override void OnReceive(object message)
     {

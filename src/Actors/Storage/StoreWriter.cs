@@ -62,7 +62,7 @@ internal sealed class StoreWriter : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(IStore store, IClock clock, DiskWatch? watch = null, SyncTimes? syncs = null) =>
-        Akka.Actor.Props.Create(() => new StoreWriter(store, clock, watch, syncs));
+        LocalProps.Create(() => new StoreWriter(store, clock, watch, syncs));
 
     protected override void OnReceive(object message)
     {

@@ -54,7 +54,7 @@ public sealed class ChangedLogicTests(ITestOutputHelper output) : IDisposable
     {
         await AwaitSalesAsync(TillRelease.RunsEverywhere);
         await RollOutAsync(TillRelease.RunsOnce);
-        await _shop.UntilAsync("status", status => status.ToString().AsSpan().Count("runs once on all its nodes") == 2);
+        await _shop.UntilAsync("status", status => status.ToString().AsSpan().Count("only the leader runs its code") == 2);
 
         await RollOutAsync(TillRelease.Discount);
         await ExclusivelyAsync(1, () => _shop.ReplaceAsync(Application, 1));

@@ -51,12 +51,12 @@ public sealed class RunOnceTests : DeskStory
 
         Deploy(() => new Desk(word => word, level: level), "n1", "n2");
         SubmitToAll("during");
-        ShouldReport("does not run once on all its nodes: upgrade n3");
+        ShouldReport("some followers still run its code: upgrade n3");
         Cluster["n3"].Stop();
         Cluster.Wait(10);
-        ShouldReport("may not run once on all its nodes: bring back n3");
+        ShouldReport("some followers may still run its code: bring back n3");
         Deploy(() => new Desk(word => word, level: level), "n3");
-        ShouldReport("runs once on all its nodes");
+        ShouldReport("only the leader runs its code");
 
         Deploy(() => new Desk(_ => "changed", level: level), "n1", "n2", "n3");
         SubmitToAll("after");
@@ -66,12 +66,12 @@ public sealed class RunOnceTests : DeskStory
 
         Assert.All(Names, name => Assert.Equal("before during changed", NotesOf(name)));
         ShouldAgree();
-        ShouldReport("runs once on all its nodes");
+        ShouldReport("only the leader runs its code");
 
         void SubmitToAll(string command) => Array.ForEach(Names, name => Submit(name, command));
 
         void ShouldReport(string line) => Assert.Equal(
-            Names.Select(name => $"{name} {line}"), Cluster.Await(Admin.ExamineAsync()).Switches.Select(each => each.Line).Order());
+            Names.Select(name => $"{name}: {line}"), Cluster.Await(Admin.ExamineAsync()).Switches.Select(each => each.Line).Order());
     }
 
     [Fact]

@@ -44,7 +44,7 @@ internal sealed class ClientNode
         Node.Replication.FindKeys = name => FindGroup(name) ?? Node.Replication.FindKeyspace(name)?.Keys
             ?? _undecided.GetOrAdd(name, _ => new LateKeyspace(name, this, parts.Client.RequestTimeout)).KeysOrGroup;
         Node.Clients!.Follow(_view = new ClientView(RootCopy.Empty, [], settings.Unreachable("")));
-        _visitor = parts.ActorOf(Props.Create(() => new Visitor(this, parts, settings)), "replication-visitor");
+        _visitor = parts.ActorOf(LocalProps.Create(() => new Visitor(this, parts, settings)), "replication-visitor");
         Node.Clients.Lacks = group => _visitor.Tell(new Visitor.Lacks(group), ActorRefs.NoSender);
         Node.Jobs.Repeat("look up the seeds", Pause, async stop =>
         {

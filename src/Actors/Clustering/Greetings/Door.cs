@@ -10,7 +10,7 @@ internal sealed class Door(Action<object> pass) : UntypedActor
     public static string NameOf(UInt128 cluster, NodeId node) => $"{ClusterIdentity.TextOf(cluster)}-{node}";
 
     public static Props Props(Action<object> pass) =>
-        Akka.Actor.Props.Create(() => new Door(pass)).WithDispatcher(ActorsConfig.RelayDispatcher);
+        LocalProps.Create(() => new Door(pass)).WithDispatcher(ActorsConfig.RelayDispatcher);
 
     protected override void OnReceive(object message) => pass(message);
 }

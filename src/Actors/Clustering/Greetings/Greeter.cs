@@ -24,6 +24,8 @@ internal sealed partial class Greeter
     /// <summary>A condition is logged when it has lasted this long.</summary>
     private static readonly TimeSpan LogAfter = TimeSpan.FromSeconds(3);
 
+    private static readonly TimeSpan UsualFirstStart = TimeSpan.FromMinutes(1);
+
     private readonly IGroupHost _node;
     private readonly NodeParts _parts;
     private readonly ClusterSettings _settings;
@@ -98,7 +100,7 @@ internal sealed partial class Greeter
             CompareWithRecord();
         }
 
-        _self = _parts.ActorOf(Props.Create(() => new GreeterActor(this)), "replication-greeter");
+        _self = _parts.ActorOf(LocalProps.Create(() => new GreeterActor(this)), "replication-greeter");
         _node.Replicas.Tell(new ServeRequests(Greeting.Group, _self), ActorRefs.NoSender);
         _isStirred = 0;
         if (_local.Refusal is { } why)
@@ -180,13 +182,21 @@ internal sealed partial class Greeter
         var greeted = _local.Identity is null ? TickWithoutId() : TickWithId();
         Describe();
         if (Now >= _logAt)
-        {
-            _parts.Log.Warning("{0}", _local.Condition);
-            _logAt = null;
-        }
+            LogCondition();
 
         var isStarting = !_local.IsRegistered && Now - _start < 30 * Interval;
         return (isStarting ? ShortInterval : Interval) * Math.Max(1, greeted / 10.0);
+    }
+
+    // The nodes of a new cluster start one after the other. So the wait is news at first, and a warning only when it lasts.
+    private void LogCondition()
+    {
+        var isUsualWait = _local is { Identity: null, IsReleased: false } && _whyKeptOut is null && Now < _start + UsualFirstStart;
+        if (isUsualWait)
+            _parts.Log.Info("{0}", _local.Condition);
+        else
+            _parts.Log.Warning("{0}", _local.Condition);
+        _logAt = isUsualWait ? _start + UsualFirstStart : null;
     }
 
     private void Describe()

@@ -13,10 +13,10 @@ public sealed record SwitchProgress(string Name, bool IsDone, IReadOnlyList<Node
     /// <summary>One line for a person, with what helps.</summary>
     public string Line => this switch
     {
-        { IsDone: true } => $"{Name} runs once on all its nodes",
-        { Outdated.Count: > 0 } => $"{Name} does not run once on all its nodes: upgrade {string.Join(", ", Outdated)}",
-        { Absent.Count: > 0 } => $"{Name} may not run once on all its nodes: bring back {string.Join(", ", Absent)}",
-        _ => $"{Name} does not run once on all its nodes yet: wait until each replica has switched",
+        { IsDone: true } => $"{Name}: only the leader runs its code",
+        { Outdated.Count: > 0 } => $"{Name}: some followers still run its code: upgrade {string.Join(", ", Outdated)}",
+        { Absent.Count: > 0 } => $"{Name}: some followers may still run its code: bring back {string.Join(", ", Absent)}",
+        _ => $"{Name}: some followers still run its code: wait until each replica has switched",
     };
 
     /// <param name="groups">The groups that have begun. A shard that gives no answer is not done.</param>

@@ -23,7 +23,7 @@ internal sealed class AnswerServer(ReplicationEnvironment environment) : Untyped
     public static IActorRef Of(IActorContext node, ReplicationEnvironment environment)
     {
         var server = node.Child(Name);
-        return server.IsNobody() ? node.ActorOf(Props.Create(() => new AnswerServer(environment)), Name) : server;
+        return server.IsNobody() ? node.ActorOf(LocalProps.Create(() => new AnswerServer(environment)), Name) : server;
     }
 
     protected override void OnReceive(object message)

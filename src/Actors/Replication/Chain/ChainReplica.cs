@@ -24,7 +24,7 @@ internal sealed partial class ChainReplica : DirectedReplica
         => _batches = new ReadBatches(NewRound());
 
     public static Props Props(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer)
-        => Akka.Actor.Props.Create(() => new ChainReplica(environment, settings, writer));
+        => LocalProps.Create(() => new ChainReplica(environment, settings, writer));
 
     public override TimeSpan Age => _serving && IsHead && IsTail ? TimeSpan.Zero : Now - _freshAt;
 

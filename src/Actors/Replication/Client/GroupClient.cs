@@ -92,7 +92,8 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
         _settings.MaxRetransmit?.Invoke() is { } limit && limit < _roundTrip.Timeout ? limit : _roundTrip.Timeout;
 
     public static Props Props(GroupId group, IReadOnlyList<NodeId> nodes, NodeId home, IPeers peers, IClock clock, ClientSettings settings)
-        => Akka.Actor.Props.Create(() => new GroupClient(group, nodes, home, peers, clock, settings)).WithDispatcher(ActorsConfig.RelayDispatcher);
+        => LocalProps.Create(() => new GroupClient(group, nodes, home, peers, clock, settings))
+            .WithDispatcher(ActorsConfig.RelayDispatcher);
 
     protected override void OnReceive(object message)
     {

@@ -30,7 +30,7 @@ internal sealed class RemoteWatch : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(GroupId group, IReadOnlyList<NodeId> nodes, Subscribe watch, IPeers peers)
-        => Akka.Actor.Props.Create(() => new RemoteWatch(group, nodes, watch, peers)).WithDispatcher(ActorsConfig.RelayDispatcher);
+        => LocalProps.Create(() => new RemoteWatch(group, nodes, watch, peers)).WithDispatcher(ActorsConfig.RelayDispatcher);
 
     protected override void PreStart() => Ask();
 

@@ -11,7 +11,7 @@ internal sealed class DeletedGroups(ReplicationEnvironment environment) : Untype
 
     private static readonly GroupReply Refusal = new(Outcome.Failed, default, 0, default, Why);
 
-    public static Props Props(ReplicationEnvironment environment) => Akka.Actor.Props.Create(() => new DeletedGroups(environment));
+    public static Props Props(ReplicationEnvironment environment) => LocalProps.Create(() => new DeletedGroups(environment));
 
     protected override void OnReceive(object message)
     {

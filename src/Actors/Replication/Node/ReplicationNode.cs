@@ -81,7 +81,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     /// <summary>The actor of a node. Create it at top level under <see cref="Name"/>, so that other nodes find its replicas.</summary>
     /// <exception cref="ArgumentException">A setting is out of range. The actor throws it at its start, as an ActorInitializationException.</exception>
     public static Props Props(ReplicationEnvironment environment, IReadOnlyList<GroupSettings> groups, ClientSettings client)
-        => Akka.Actor.Props.Create(() => new ReplicationNode(environment, groups, client)).WithDispatcher(ActorsConfig.RelayDispatcher);
+        => LocalProps.Create(() => new ReplicationNode(environment, groups, client)).WithDispatcher(ActorsConfig.RelayDispatcher);
 
     /// <summary>The name of the top-level actor.</summary>
     public const string Name = "replication";

@@ -15,7 +15,7 @@ internal sealed class RequestRelay(ReplicationEnvironment environment, GroupId g
     private TimeSpan? _askedAt;     // of the first request since the last answer
 
     public static Props Props(ReplicationEnvironment environment, GroupId group, string client) =>
-        Akka.Actor.Props.Create(() => new RequestRelay(environment, group, client)).WithDispatcher(ActorsConfig.RelayDispatcher);
+        LocalProps.Create(() => new RequestRelay(environment, group, client)).WithDispatcher(ActorsConfig.RelayDispatcher);
 
     protected override void OnReceive(object message)
     {

@@ -12,7 +12,7 @@ internal sealed class RetiredReplica(ReplicationEnvironment environment, GroupId
     private string Refusal => $"the replica on {environment.Node} is out of service: {fault}";
 
     public static Props Props(ReplicationEnvironment environment, GroupId group, string fault)
-        => Akka.Actor.Props.Create(() => new RetiredReplica(environment, group, fault));
+        => LocalProps.Create(() => new RetiredReplica(environment, group, fault));
 
     /// <summary>The status of a replica that is out of service.</summary>
     public static ReplicaStatus StatusOf(ReplicationEnvironment environment, GroupId group, string fault, ReplicaCondition cause = default)

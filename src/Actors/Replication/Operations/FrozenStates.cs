@@ -35,7 +35,7 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(ReplicationEnvironment environment) =>
-        Akka.Actor.Props.Create(() => new FrozenStates(environment)).WithDispatcher(ActorsConfig.ReadDispatcher);
+        LocalProps.Create(() => new FrozenStates(environment)).WithDispatcher(ActorsConfig.ReadDispatcher);
 
     public static ByteWriter Request(FrozenRequest kind, UInt128 cut)
     {

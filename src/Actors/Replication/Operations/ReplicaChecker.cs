@@ -72,7 +72,7 @@ internal sealed class ReplicaChecker : UntypedActor
     }
 
     public static Props Props(CheckPoint point, LogBase start, IStoreSnapshot snapshot, GroupKeys keys)
-        => Akka.Actor.Props.Create(() => new ReplicaChecker(point, start, snapshot, keys));
+        => LocalProps.Create(() => new ReplicaChecker(point, start, snapshot, keys));
 
     protected override void PreStart() => Self.Tell(Step.Instance);
 

@@ -25,7 +25,7 @@ internal sealed class PrefetchScheduler(SyncTimes syncs, IClock clock) : Untyped
     private int _runningScans;
 
     public static Props Props(SyncTimes syncs, IClock clock) =>
-        Akka.Actor.Props.Create(() => new PrefetchScheduler(syncs, clock)).WithDispatcher(ActorsConfig.RelayDispatcher);
+        LocalProps.Create(() => new PrefetchScheduler(syncs, clock)).WithDispatcher(ActorsConfig.RelayDispatcher);
 
     protected override void OnReceive(object message)
     {

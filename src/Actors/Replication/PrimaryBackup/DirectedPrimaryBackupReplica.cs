@@ -17,7 +17,7 @@ internal sealed class DirectedPrimaryBackupReplica : DirectedReplica
     }
 
     public static Props Props(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer)
-        => Akka.Actor.Props.Create(() => new DirectedPrimaryBackupReplica(environment, settings, writer));
+        => LocalProps.Create(() => new DirectedPrimaryBackupReplica(environment, settings, writer));
 
     private IEnumerable<Progress> Backups => _followers.All.Where(f => _record!.View.IsMember(f.Id));
 

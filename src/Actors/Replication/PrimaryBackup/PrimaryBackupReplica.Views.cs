@@ -83,7 +83,7 @@ internal sealed partial class PrimaryBackupReplica
         _views.Append(entry.Index, view);
         foreach (var id in view.Members.Concat(view.Learners))
             AddFollower(id);
-        _logger.Info("[{0}] view {1}: {2}", _settings.Id, entry.Position, view);
+        LogElection($"view {entry.Position}: {view}");
         ReportStanding();
         PumpSoon();
     }

@@ -46,7 +46,7 @@ internal sealed partial class PrimaryBackupReplica : Replica
     public override View? View => _views.IsEmpty ? null : _views.Newest;
 
     public static Props Props(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer)
-        => Akka.Actor.Props.Create(() => new PrimaryBackupReplica(environment, settings, writer));
+        => LocalProps.Create(() => new PrimaryBackupReplica(environment, settings, writer));
 
     protected override void PreStart()
     {

@@ -30,13 +30,15 @@ internal abstract partial class Replica
     /// <inheritdoc cref="Standing.IsHandedOver"/>
     protected virtual bool IsHandedOver => false;
 
+    private bool IsAloneAsPlanned => _settings.InitialMembers.Count == 1 && View is null or { Members.Count: 1, Learners.Count: 0 };
+
     /// <summary>The role selects the rows of the protocol's message table.</summary>
     protected void TakeRole(ReplicaRole role)
     {
         if (_role != role && role is not ReplicaRole.Outside)
         {
             var name = role.ToString().ToLowerInvariant();
-            _logger.Info("[{0}] {1} is {2} in epoch {3} at {4}", _settings.Id, _environment.Node, name, Epoch, _log.Last);
+            LogElection($"{_environment.Node} is {name} in epoch {Epoch} at {_log.Last}");
         }
 
         _role = role;
@@ -44,6 +46,15 @@ internal abstract partial class Replica
         _meter.Role(role, Epoch);
         ReportStanding();
         Context.Parent.Tell(new RoleChanged(_settings.Id, role));
+    }
+
+    /// <summary>The steps before a group's first election are no news, and neither are the elections of a single member.</summary>
+    protected void LogElection(string step)
+    {
+        if (Epoch.Value <= 1 || IsAloneAsPlanned)
+            _logger.Debug("[{0}] {1}", _settings.Id, step);
+        else
+            _logger.Info("[{0}] {1}", _settings.Id, step);
     }
 
     protected void ReportStanding()

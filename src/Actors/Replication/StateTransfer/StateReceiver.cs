@@ -59,7 +59,7 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
     public static Props Props(
         IStore store, ClosableWriter writer, StateKeys keys, StateOffer offer, GroupSettings settings, FetchWindow window, IClock clock,
         Action<FetchState> send)
-        => Akka.Actor.Props.Create(() => new StateReceiver(store, writer, keys, offer, settings, window, clock, send));
+        => LocalProps.Create(() => new StateReceiver(store, writer, keys, offer, settings, window, clock, send));
 
     protected override void PreStart()
     {

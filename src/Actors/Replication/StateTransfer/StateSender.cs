@@ -34,7 +34,7 @@ internal sealed class StateSender : UntypedActor, IWithTimers
 
     public static Props Props(
         IStoreSnapshot snapshot, StateKeys keys, StateOffer offer, int chunkBytes, long memory, Action<StateChunk> send)
-        => Akka.Actor.Props.Create(() => new StateSender(snapshot, keys, offer, chunkBytes, memory, send));
+        => LocalProps.Create(() => new StateSender(snapshot, keys, offer, chunkBytes, memory, send));
 
     protected override void PreStart() => StartPatience();
 

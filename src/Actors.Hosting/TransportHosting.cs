@@ -11,7 +11,7 @@ public static class TransportHosting
     /// <remarks>
     /// The transport talks to Akka's own, so nodes can change one by one. It runs on the thread pool. Of
     /// <c>akka.remote.dot-netty.tcp</c>, it uses the hosts, the ports, <c>tcp-reuse-addr</c>, <c>connection-timeout</c> and
-    /// <c>maximum-frame-size</c>. Its TLS is that of <c>actors.tls.folder</c>.
+    /// <c>maximum-frame-size</c>. Its TLS is that of <c>actors.tls.folder</c>, or that of Akka.Remote.
     /// </remarks>
     public static AkkaConfigurationBuilder WithBufferedTransport(this AkkaConfigurationBuilder builder)
     {

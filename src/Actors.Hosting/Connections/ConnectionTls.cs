@@ -15,6 +15,9 @@ internal sealed class ConnectionTls(X509Certificate2 certificate, CertificateVal
     /// <summary>Has the renewed certificate and the intermediate ones. Null with an application's own TLS.</summary>
     public NodeIdentity? Identity { get; } = validator.Target as NodeIdentity;
 
+    /// <summary>False when the side that connects shows no certificate.</summary>
+    public bool IsMutual { get; init; } = true;
+
     /// <summary>Null unless the system has a setup for TLS with a validator.</summary>
     public static ConnectionTls? Of(ActorSystem system, ILoggingAdapter log) =>
         system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true, Value: { CustomValidator: { } check } ssl }
@@ -44,7 +47,7 @@ internal sealed class ConnectionTls(X509Certificate2 certificate, CertificateVal
         await secured.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
         {
             TargetHost = host,
-            ClientCertificates = Identity is null ? [certificate] : null,
+            ClientCertificates = Identity is null && IsMutual ? [certificate] : null,
             ClientCertificateContext = Identity?.PresentChain(),
             CertificateChainPolicy = Identity is null ? null : CertificateTrust.Offline(),
             AllowTlsResume = false,
@@ -66,8 +69,8 @@ internal sealed class ConnectionTls(X509Certificate2 certificate, CertificateVal
         ServerCertificateContext = Identity?.PresentChain(),
         CertificateChainPolicy = Identity is null ? null : CertificateTrust.Offline(),
         AllowTlsResume = false,
-        ClientCertificateRequired = true,
-        RemoteCertificateValidationCallback = (_, other, chain, errors) => Accepts(other, chain, from, errors),
+        ClientCertificateRequired = IsMutual,
+        RemoteCertificateValidationCallback = (_, other, chain, errors) => !IsMutual || Accepts(other, chain, from, errors),
     };
 
     private bool Accepts(X509Certificate? other, X509Chain? chain, string from, SslPolicyErrors errors) => validator(other as X509Certificate2, chain, from, errors, log);

@@ -36,9 +36,8 @@ internal sealed class StreamTransport : Transport
         (System, Config, SchemeIdentifier) = (system, config, isSecured ? "ssl.tcp" : "tcp");
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size") ?? 128_000;
         _openingLimit = config.GetTimeSpan("connection-timeout");
-        _tls = !isSecured ? null : ConnectionTls.Of(system, Logging.GetLogger(system, typeof(StreamTransport)))
-            ?? throw new ConfigurationException(
-                "with enable-ssl, this transport needs actors.tls.folder, or NodeIdentity.ToSetup() in the setup of the actor system");
+        var log = Logging.GetLogger(system, typeof(StreamTransport));
+        _tls = !isSecured ? null : ConnectionTls.Of(system, log) ?? ApplicationTls.Of(system, config, log);
         if (config.GetString("byte-order", "") == "big-endian" || config.GetBoolean("enable-backwards-compatibility"))
         {
             throw new ConfigurationException(

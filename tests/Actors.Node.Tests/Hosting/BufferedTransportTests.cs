@@ -1,11 +1,16 @@
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using Actors.Hosting;
 using Actors.Hosting.Connections;
 using Actors.Node;
 using Actors.Tests.StorageTests;
 using Akka.Actor;
+using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Hosting;
+using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit.Abstractions;
 
@@ -33,6 +38,48 @@ public sealed class BufferedTransportTests(ITestOutputHelper output) : RealTimeT
         texts.ForEach(text => from.ActorSelection($"{Loopback.AddressOf(to)}/user/target").Tell(text));
 
         Assert.Equal(texts, ReceiveN(texts.Count).Cast<string>());
+    }
+
+    [Theory, Gate]
+    [InlineData(true, true, false)]
+    [InlineData(false, true, false)]
+    [InlineData(true, false, true)]
+    [InlineData(false, false, true)]
+    public void It_talks_to_the_transport_of_Akka_with_a_certificate_in_SslOptions(bool begins, bool isMutual, bool isInFile)
+    {
+        using var folder = new TemporaryFolder();
+        var ssl = SslOptionsIn(folder, isInFile);
+        ssl.RequireMutualAuthentication = isMutual;
+        using var buffered = StartWith(ssl, isBuffered: true);
+        using var akkas = StartWith(ssl, isBuffered: false);
+        var (from, to) = begins ? (buffered, akkas) : (akkas, buffered);
+        to.ActorOf(Props.Create(() => new Forwarding(TestActor)), "target");
+
+        from.ActorSelection($"{Loopback.AddressOf(to)}/user/target").Tell("hello");
+
+        ExpectMsg("hello");
+    }
+
+    [Theory, Gate]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task With_SslOptions_it_ends_a_connection_without_a_certificate_or_with_an_unknown_one(bool suppresses, bool showsOne)
+    {
+        using var folder = new TemporaryFolder();
+        var ssl = SslOptionsIn(folder, isInFile: false);
+        ssl.SuppressValidation = suppresses;
+        using var system =
+            StartWith(ssl, isBuffered: true, "akka.remote.handshake-timeout = 10m, akka.remote.dot-netty.tcp.connection-timeout = 10m");
+        using var client = new TcpClient("127.0.0.1", Loopback.AddressOf(system).Port!.Value);
+        await using var secured = new SslStream(client.GetStream(), false, (_, shown, _, _) => ssl.X509Certificate!.Equals(shown));
+
+        var failure = await Record.ExceptionAsync(async () =>
+        {
+            await secured.AuthenticateAsClientAsync("n1", showsOne ? [ssl.X509Certificate!] : [], checkCertificateRevocation: false);
+            await secured.ReadExactlyAsync(new byte[1]).AsTask().WaitAsync(RemainingOrDefault);
+        });
+
+        Assert.True(failure is IOException or AuthenticationException, $"{failure}");
     }
 
     [Fact]
@@ -70,6 +117,26 @@ public sealed class BufferedTransportTests(ITestOutputHelper output) : RealTimeT
         var failure = Record.Exception(() => ActorSystem.Create("shop", tls.WithFallback(Loopback.Remoting())));
 
         Assert.Contains("this transport needs actors.tls.folder", $"{failure}", StringComparison.Ordinal);
+    }
+
+    private static SslOptions SslOptionsIn(TemporaryFolder folder, bool isInFile)
+    {
+        new DevelopmentCertificates(folder.Root).Create([("n1", [])], TimeSpan.FromDays(90));
+        var file = Path.Combine(folder.Root, "n1.pfx");
+        using (var pem = X509Certificate2.CreateFromPemFile(Path.ChangeExtension(file, "pem"), Path.ChangeExtension(file, "key")))
+            File.WriteAllBytes(file, pem.Export(X509ContentType.Pfx, "secret"));
+        return isInFile
+            ? new SslOptions { SuppressValidation = true, CertificateOptions = { Path = file, Password = "secret" } }
+            : new SslOptions { SuppressValidation = true, X509Certificate = X509CertificateLoader.LoadPkcs12FromFile(file, "secret") };
+    }
+
+    private static ActorSystem StartWith(SslOptions ssl, bool isBuffered, string hocon = "")
+    {
+        var builder =
+            new AkkaConfigurationBuilder(new ServiceCollection(), "shop").WithRemoting(new RemoteOptions { EnableSsl = true, Ssl = ssl });
+        var own = (isBuffered ? builder.WithBufferedTransport() : builder).Configuration.Value;
+        var config = ConfigurationFactory.ParseString(hocon).WithFallback(own).WithFallback(Loopback.Remoting());
+        return ActorSystem.Create("shop", ActorSystemSetup.Create([BootstrapSetup.Create().WithConfig(config), .. builder.Setups]));
     }
 
     private static Config BufferedConfig() =>

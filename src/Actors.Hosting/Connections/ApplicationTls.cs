@@ -1,0 +1,61 @@
+using System.Security.Cryptography.X509Certificates;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Remote.Transport.DotNetty;
+
+namespace Actors.Hosting.Connections;
+
+/// <summary>Reads the application's own TLS settings of Akka.Remote, and checks peers as Akka's transport does.</summary>
+internal static class ApplicationTls
+{
+    /// <summary>For settings without a validator. <see cref="ConnectionTls.Of"/> reads the others.</summary>
+    /// <param name="config">The block <c>akka.remote.dot-netty.tcp</c>.</param>
+    /// <exception cref="ConfigurationException">The settings name no certificate with a key.</exception>
+    public static ConnectionTls Of(ActorSystem system, Config config, ILoggingAdapter log)
+    {
+        var ssl = system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true } given ? given.Value : Read(config.GetConfig("ssl"));
+        if (!ssl.Certificate.HasPrivateKey)
+            throw new ConfigurationException($"the certificate {ssl.Certificate.Subject} of Akka.Remote has no private key: add it");
+        return new ConnectionTls(ssl.Certificate, CheckOf(ssl, log), log) { IsMutual = ssl.RequireMutualAuthentication };
+    }
+
+    private static CertificateValidationCallback CheckOf(DotNettySslSetup ssl, ILoggingAdapter log)
+    {
+        List<CertificateValidationCallback> checks = [(certificate, _, _, _, _) => certificate is not null];
+        if (!ssl.SuppressValidation)
+            checks.Add(CertificateValidation.ValidateChain(log));
+        if (ssl.ValidateCertificateHostname)
+            checks.Add(CertificateValidation.ValidateHostname(null, log));
+        return CertificateValidation.Combine([.. checks]);
+    }
+
+    private static DotNettySslSetup Read(Config ssl)
+    {
+        var suppresses = ssl.GetBoolean("suppress-validation");
+        var where = ssl.GetConfig("certificate");
+        var certificate = where.GetBoolean("use-thumbprint-over-file") ? FromStore(where, validOnly: !suppresses) : FromFile(where);
+        var isMutual = ssl.GetBoolean("require-mutual-authentication", true);
+        return new DotNettySslSetup(certificate, suppresses, isMutual, ssl.GetBoolean("validate-certificate-hostname"));
+    }
+
+    private static X509Certificate2 FromFile(Config where)
+    {
+        if (where.GetString("path") is not { Length: > 0 } path)
+            throw new ConfigurationException("with enable-ssl, this transport needs actors.tls.folder, or a certificate in SslOptions");
+        var flags = where.GetStringList("flags", [])
+            .Aggregate(X509KeyStorageFlags.DefaultKeySet, (all, flag) => all | Parse<X509KeyStorageFlags>(flag));
+        return X509CertificateLoader.LoadPkcs12FromFile(path, where.GetString("password"), flags);
+    }
+
+    private static X509Certificate2 FromStore(Config where, bool validOnly)
+    {
+        var (name, thumbprint) = (where.GetString("store-name"), where.GetString("thumbprint", ""));
+        using var store = new X509Store(name, Parse<StoreLocation>(where.GetString("store-location")), OpenFlags.ReadOnly);
+        return store.Certificates.Find(X509FindType.FindByThumbprint, thumbprint, validOnly).FirstOrDefault()
+            ?? throw new ConfigurationException($"the store '{name}' has no valid certificate '{thumbprint}': check ssl.certificate");
+    }
+
+    private static T Parse<T>(string word) where T : struct, Enum =>
+        Enum.Parse<T>(word.Replace("-", "", StringComparison.Ordinal), ignoreCase: true);
+}

@@ -30,7 +30,7 @@ internal sealed class ClusterAddresses(IReadOnlyList<NodeId> nodes, RemotePeers 
     public static Props Props(NodeSettings settings, RemotePeers peers)
     {
         List<NodeId> others = [.. settings.NodesFromCluster.Where(node => node != settings.Node)];
-        return Akka.Actor.Props.Create(() => new ClusterAddresses(others, peers));
+        return LocalProps.Create(() => new ClusterAddresses(others, peers));
     }
 
     protected override void PreStart()

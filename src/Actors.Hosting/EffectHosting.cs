@@ -65,8 +65,9 @@ public static class EffectHosting
 
         var services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
         var scopes = services.GetRequiredService<IServiceScopeFactory>();
-        if (services.GetService<IServiceProviderIsService>() is { } known && !known.IsService(handler))
-            RequireServices(handler, known, name);
+        var isRegistered = services.GetService<IServiceProviderIsService>()?.IsService(handler) is true;
+        if (!isRegistered && Constructors.Lack(handler, services) is { } lack)
+            throw Wrong(name, lack);
         var threads = new HandlerScheduler(int.CreateSaturating((long)settings.MaxConcurrency + ExtraThreads), ThreadIdleTimeout);
         var calls = (ICalls)Activator.CreateInstance(typeof(Calls<,>).MakeGenericType(effect, command), handler, scopes, codec, threads)!;
         var worker = node.AddEffectHandler(name, settings, calls.HandleAsync, Logging.GetLogger(system, handler))
@@ -85,18 +86,6 @@ public static class EffectHosting
         if (node.Replication.FindKeyspace(name) is Keyspace { Settings: { } keyspace })
             return keyspace.StateMachine();
         return Name.IsValid(name) ? node.SettingsOf(new GroupId(name))?.StateMachine() : null;
-    }
-
-    // Otherwise a forgotten service would show only at the first effect.
-    private static void RequireServices(Type handler, IServiceProviderIsService known, string name)
-    {
-        if (handler.GetConstructors() is not [var constructor])
-            return;
-        var missing = constructor.GetParameters().FirstOrDefault(parameter =>
-            !parameter.HasDefaultValue && !parameter.IsDefined(typeof(FromKeyedServicesAttribute), inherit: true)
-            && !known.IsService(parameter.ParameterType));
-        if (missing is not null)
-            throw Wrong(name, $"{handler.Name} needs a {missing.ParameterType.Name}: add one to the services");
     }
 
     private interface ICalls

@@ -46,7 +46,8 @@ internal sealed partial class HostLogger : UntypedActor, IRequiresMessageQueue<I
         logger.Log(level, default, text, level is HostLevel.Debug ? null : e.Cause, (line, _) => line);
     }
 
-    private static bool IsAkka(Type type) => type.Namespace is { } name && (name == "Akka" || name.StartsWith("Akka.", StringComparison.Ordinal));
+    internal static bool IsAkka(Type type) =>
+        type.Namespace is { } name && (name == "Akka" || name.StartsWith("Akka.", StringComparison.Ordinal));
 
     private static HostLevel Level(LogEvent e) => e.LogLevel() switch
     {

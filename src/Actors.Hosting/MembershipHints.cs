@@ -14,6 +14,9 @@ namespace Actors.Hosting;
 /// </remarks>
 internal sealed class MembershipHints : UntypedActor
 {
+    /// <summary>The name of the actor at top level. Each node with a disk has it, in all versions.</summary>
+    public const string Name = "replication-hints";
+
     private readonly IReadOnlyList<IActorRef> _receivers;
     private readonly RemotePeers _peers;
     private readonly HashSet<NodeId> _suspected = [];
@@ -25,7 +28,8 @@ internal sealed class MembershipHints : UntypedActor
         _peers = peers;
     }
 
-    public static Props Props(RemotePeers peers, params IReadOnlyList<IActorRef> receivers) => Akka.Actor.Props.Create(() => new MembershipHints(receivers, peers));
+    public static Props Props(RemotePeers peers, params IReadOnlyList<IActorRef> receivers) =>
+        LocalProps.Create(() => new MembershipHints(receivers, peers));
 
     protected override void PreStart()
     {

@@ -86,7 +86,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         ClientConnections.Of(system).Serve(DirectConnections.Of(system).Senders, Node.Jobs);
         ProcessReports.Serve(system);
 
-        system.ActorOf(MembershipHints.Props(Peers, Node.Replicas, participants), "replication-hints");
+        system.ActorOf(MembershipHints.Props(Peers, Node.Replicas, participants), MembershipHints.Name);
         Precompiler.PrepareFailover();
         ProcessorWaits.Watch();
         if (Settings.Tls is { } tls)

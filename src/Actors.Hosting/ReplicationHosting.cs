@@ -38,7 +38,7 @@ public static class ReplicationHosting
     /// <summary>Akka's settings for a node of <see cref="AddReplicatedNode"/>.</summary>
     internal static Config NodeDefaults { get; } = ConfigurationFactory
         .FromResource("Actors.Hosting.node.conf", typeof(ReplicationHosting).Assembly)
-        .WithFallback(ClusterJoin.Defaults).WithFallback(HostLogging.Defaults);
+        .WithFallback(RestrictedRemoting.CheckedSerializers).WithFallback(ClusterJoin.Defaults).WithFallback(HostLogging.Defaults);
 
     /// <summary>Adds the groups of <paramref name="options"/>. Opens the data folder now, starts the replicas with the actor system, and hands primary roles over before the system stops.</summary>
     /// <remarks>
@@ -201,6 +201,13 @@ public static class ReplicationHosting
         ArgumentNullException.ThrowIfNull(config);
         var options = ReplicationOptions.ReadUnchecked(builder.AddHocon(config, HoconAddMode.Prepend).Configuration.Value, null);
         configure?.Invoke(options);
+        return builder.WithAddressedNode(options, formsCluster: true);
+    }
+
+    /// <param name="formsCluster">False when the application has a way to join the Akka cluster that is not its seed nodes.</param>
+    internal static AkkaConfigurationBuilder WithAddressedNode(
+        this AkkaConfigurationBuilder builder, ReplicationOptions options, bool formsCluster)
+    {
         var node = options.Validated() with { Faults = Supervisor.RunsThisProcess ? new FaultSwitch() : null };
         RequireAddresses(node);
         return builder.AddHocon(ClusterJoin.Defaults, HoconAddMode.Append).WithOwnCluster(node).WithActors((system, _, services) =>
@@ -216,7 +223,7 @@ public static class ReplicationHosting
             });
             if (Supervisor.RunsThisProcess)
                 Supervisor.Follow(host);
-            JoinCluster(system, restart);
+            JoinCluster(system, restart, formsCluster);
         });
     }
 
@@ -236,6 +243,7 @@ public static class ReplicationHosting
         var roles = node.Joining.IsOpen ? [.. node.Roles, NodeRole.Name] : node.Roles;
         var mapped = Listening.MappedDefaults(config, node.Address);
         return (mapped is null ? builder : builder.AddHocon(mapped, HoconAddMode.Append))
+            .WithoutCreatorCheck()
             .WithReplication(node)
             .WithRemoting(mapped is null ? node.Address.Host : null, mapped is null ? node.Address.Port : null)
             .WithClustering(
@@ -243,10 +251,10 @@ public static class ReplicationHosting
     }
 
     /// <summary>Joins the other nodes, unless the configuration names seed nodes. Then Akka joins those by itself.</summary>
-    private static void JoinCluster(ActorSystem system, NodeRestart restart)
+    private static void JoinCluster(ActorSystem system, NodeRestart restart, bool formsCluster = true)
     {
         ReplicationExtension.Of(system).Refusal.ContinueWith(why => restart.Refuse(why.Result), TaskScheduler.Default);
-        if (Cluster.Get(system).Settings.SeedNodes.IsEmpty)
+        if (formsCluster && Cluster.Get(system).Settings.SeedNodes.IsEmpty)
             system.ActorOf(ClusterJoin.Props(ReplicationExtension.Of(system), restart.Request), ClusterJoin.Name);
     }
 }

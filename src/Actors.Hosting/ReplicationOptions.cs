@@ -400,7 +400,7 @@ public sealed partial class ReplicationOptions
         return settings.Spec.IsByzantine && !settings.Includes(new NodeId(Node)) ? settings : settings.Validated();
     }
 
-    private NodeAddress AddressOf(string setting, string text)
+    internal NodeAddress AddressOf(string setting, string text)
     {
         if (text == FromCluster)
             return NodeAddress.FromCluster;

@@ -31,6 +31,9 @@ internal sealed class ReplicationSetup(NodeSettings settings, Func<ActorSystem, 
     /// <summary>Released when Akka.Remote listens on the port. Null when Akka.Remote listens on another address than the settings name.</summary>
     public HeldPort? Port { get; private init; }
 
+    /// <summary>True when the store is chosen only after the system has started, as on a development node.</summary>
+    public bool OpensLate { get; private init; } = true;
+
     /// <summary>Takes the port and then the data folder. The port comes first, so that a second process of this node does not touch the data folder.</summary>
     /// <exception cref="ConfigurationException">The port is in use.</exception>
     /// <exception cref="DataFolderException">The data folder is in use, or is another node's.</exception>
@@ -41,7 +44,7 @@ internal sealed class ReplicationSetup(NodeSettings settings, Func<ActorSystem, 
         try
         {
             var opened = NodeStore.Open(settings);
-            return new ReplicationSetup(settings, _ => opened) { Port = port, _unclaimed = opened.Store };
+            return new ReplicationSetup(settings, _ => opened) { Port = port, OpensLate = false, _unclaimed = opened.Store };
         }
         catch
         {

@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
 using Actors.Wire;
 using Akka.Actor;
@@ -14,6 +15,7 @@ namespace Actors.Persistence;
 internal sealed class PayloadCodec(ExtendedActorSystem system, string? serializer)
 {
     private readonly ValueTrial? _trial = ValueTrial.Of(system);
+    private readonly bool _requiresNames = system.Settings.Setup.Get<Declarations>() is { HasValue: true, Value.RequiresNames: true };
 
     /// <summary>The timestamp of an event, from the beginning of its bytes.</summary>
     public static long TimestampOf(ReadOnlyMemory<byte> content) => new ByteReader(content).Int64();
@@ -64,6 +66,8 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
     private void Write(ByteWriter writer, object payload)
     {
         var chosen = system.Serialization.FindSerializerFor(payload, serializer);
+        if (_requiresNames && chosen is NewtonSoftJsonSerializer && !HostLogger.IsAkka(payload.GetType()))
+            throw new SerializationException(StoredOnlyJson.Unnamed(payload.GetType()));
         writer.Int32(chosen.Identifier);
         writer.Text(Serialization.ManifestFor(chosen, payload));
         writer.Raw(Serialization.WithTransport(system, (chosen, payload), static state => state.chosen.ToBinary(state.payload)));

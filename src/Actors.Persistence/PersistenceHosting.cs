@@ -37,7 +37,18 @@ public static class PersistenceHosting
     public static AkkaConfigurationBuilder WithReplicatedPersistence(this AkkaConfigurationBuilder builder, Func<GroupSettings, GroupSettings>? group = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var remembers = !SetsStore(builder.Configuration.GetOrElse(Config.Empty));
+        return builder.WithJournalGroups(group, keepsShardingStore: false);
+    }
+
+    /// <summary>True after <see cref="WithReplicatedPersistence"/>.</summary>
+    internal static bool HasJournalGroups(this AkkaConfigurationBuilder builder) =>
+        builder.Setups.OfType<GroupSetup<JournalMachine>>().Any();
+
+    /// <param name="keepsShardingStore">True leaves remembered entities in Akka's default store.</param>
+    internal static AkkaConfigurationBuilder WithJournalGroups(
+        this AkkaConfigurationBuilder builder, Func<GroupSettings, GroupSettings>? group, bool keepsShardingStore)
+    {
+        var remembers = !keepsShardingStore && !SetsStore(builder.Configuration.GetOrElse(Config.Empty));
         if (remembers)
             builder.AddHocon($"{Sharding}.{Store} = eventsourced", HoconAddMode.Prepend);
         var plugins = DefaultPlugins.AddTo(builder);

@@ -23,6 +23,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     [InlineData("Actors", "lib/net10.0/Actors.xml")]
     [InlineData("Actors.Storage.RocksDb", "lib/net10.0/Actors.Storage.RocksDb.xml")]
     [InlineData("Actors.Backups.S3", "lib/net10.0/Actors.Backups.S3.xml")]
+    [InlineData("Actors.Application", "lib/net10.0/Actors.Application.xml")]
     [InlineData("Actors.Hosting", "lib/net10.0/Actors.Hosting.xml")]
     [InlineData("Actors.Hosting.Http", "lib/net10.0/Actors.Hosting.Http.xml")]
     [InlineData("Actors.Persistence", "lib/net10.0/Actors.Persistence.xml")]
@@ -186,11 +187,37 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     public async Task The_sample_application_builds_and_runs_on_the_packages_alone()
     {
         var program = await BuildFromPackagesAsync("Actors.Sample");
-        Assert.Equal(["actors", "actors.hosting", "actors.storage.rocksdb"], Directory.EnumerateDirectories(_scratch.File("packages")).Select(Path.GetFileName).Where(name => name!.StartsWith("actors", StringComparison.Ordinal)).Order());
+        string[] used =
+            ["actors", "actors.application", "actors.hosting", "actors.hosting.http", "actors.persistence", "actors.storage.rocksdb"];
+        Assert.Equal(used, Directory.EnumerateDirectories(_scratch.File("packages"), "actors*").Select(Path.GetFileName).Order());
         Assert.All(Directory.GetFiles(_scratch.File("bin/runtimes"), "*rocksdb*", SearchOption.AllDirectories), file => Assert.Contains("/linux-x64/", file, StringComparison.Ordinal));
 
         var story = await RequireAsync([NodeProgram.DotNet, "exec", program, FormattableString.Invariant($"{Ports.FreeInARow(3)}")], _scratch.Path);
         Assert.Contains("is back, reserved 6 apples: True", story.Output, StringComparison.Ordinal);
+    }
+
+    [LongFact]
+    public async Task The_template_runs_as_a_single_file_that_extracts_its_native_libraries()
+    {
+        await CreateFromTemplateAsync();
+        await RunSdkAsync(
+            "publish", _scratch.File("my-shop/my-shop.csproj"), "--output", _scratch.File("single"), "--use-current-runtime",
+            "--no-self-contained", "-p:PublishSingleFile=true", "-p:IncludeNativeLibrariesForSelfExtract=true",
+            "-p:PublishReadyToRun=false");
+        Assert.Empty(Directory.GetFiles(_scratch.File("single"), "*rocksdb*", SearchOption.AllDirectories));
+
+        using var web = new HttpNode($"http://127.0.0.1:{Ports.Free()}", null);
+        string[] line = [_scratch.File("single/my-shop"), "environment=Development", $"urls={web.Url}", $"Actors:Http:Port={Ports.Free()}"];
+        using var shop = new LoggedProcess(line, _scratch.File("shop.log"), _scratch.Path)
+        {
+            Variables = { ["DOTNET_BUNDLE_EXTRACT_BASE_DIR"] = _scratch.File("extracted") },
+        };
+        shop.Start();
+        await RealCluster.UntilAsync("a cart", async () =>
+        {
+            Assert.True(shop.IsRunning, shop.Log);
+            return await web.SendAsync(HttpMethod.Put, "/carts/ann/tea") is { Status: 200 } answer ? answer : null;
+        });
     }
 
     private async Task CreateFromTemplateAsync()
@@ -215,7 +242,9 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         return _scratch.File($"bin/{name}.dll");
     }
 
-    private async Task BuildAsync(params string[] arguments)
+    private Task BuildAsync(params string[] arguments) => RunSdkAsync(["build", .. arguments]);
+
+    private async Task RunSdkAsync(params string[] arguments)
     {
         // Packages of others come from the cache of this build. The project's own packages must be those made for this test, not installed ones.
         string[] restore =
@@ -223,7 +252,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
             $"-p:RestoreAdditionalProjectSources={packages.Folder}", $"-p:RestorePackagesPath={_scratch.File("packages")}",
             $"-p:RestoreFallbackFolders={packages.OfOthers}",
         ];
-        await RequireAsync([NodeProgram.DotNet, "build", .. arguments, .. restore, .. NothingStays], _scratch.Path);
+        await RequireAsync([NodeProgram.DotNet, .. arguments, .. restore, .. NothingStays], _scratch.Path);
     }
 
     private async Task<CommandResult> RequireAsync(string[] commandLine, string folder)

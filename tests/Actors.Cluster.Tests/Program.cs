@@ -1,6 +1,4 @@
 using System.Globalization;
-using Actors.Bank;
-using Actors.Carts;
 using Actors.Cluster.Tests.Failover;
 using Actors.Cluster.Tests.Soak;
 
@@ -39,11 +37,11 @@ internal static class Program
                 await TillProgram.RunAsync(Enum.Parse<TillRelease>(release), arguments);
                 return 0;
             case ["bank", var node, var folder, var port, .. var rest]:     // until the test ends
-                var bank = BankNode.RunAsync(node, folder, Number(port)!.Value, restores: rest is ["--restore"]);
+                var bank = ListedSamples.RunBankAsync(node, folder, Number(port)!.Value, restores: rest is ["--restore"]);
                 await await Task.WhenAny(bank, Task.Run(Console.In.ReadToEnd));
                 return 0;
             case ["carts" or "carts-in-old-form", var node, var folder, .. var ports]:
-                await CartNode.RunAsync(node, [.. ports.Select(port => Number(port)!.Value)], folder, keepsOldForm: args[0] != "carts");
+                await ListedSamples.RunCartsAsync(node, [.. ports.Select(port => Number(port)!.Value)], folder, args[0] != "carts");
                 return 0;
             case ["soak", "--minutes", var first, "--seed", var second] when Number(first) is > 0 and var minutes && Number(second) is { } seed:
                 return await SoakRun.RunAsync(minutes, seed) ? 0 : 1;

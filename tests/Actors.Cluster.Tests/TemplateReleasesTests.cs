@@ -11,7 +11,7 @@ public sealed partial class PackageTests
         await CreateFromTemplateAsync();
         var first = await BuildReleaseAsync("1.0.1");
         var second = await BuildReleaseAsync("2.0.2", (@"\bDemand\b", "ItemDemand"));
-        var third = await BuildReleaseAsync("3.0.3", (@"\(""demand"",", @"(""demand-v2"","));
+        var third = await BuildReleaseAsync("3.0.3", (@"\(""demand""\)", @"(""demand-v2"")"));
         var backups = _scratch.File("backups").Escaped();
         using var shop = new TemplateCluster($"backup.to = \"{backups}\"");
         (string Id, int Before, int After) backup = default;

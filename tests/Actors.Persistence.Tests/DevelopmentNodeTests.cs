@@ -75,12 +75,47 @@ public sealed class DevelopmentNodeTests : IDisposable
         await other.StopAsync();
     }
 
+    [Theory]
+    [InlineData(null, "Development", null)]
+    [InlineData(null, null, "'Production': set DOTNET_ENVIRONMENT=Development")]
+    [InlineData("Production", "Development", "'Production': remove the host's setting that overrides DOTNET_ENVIRONMENT")]
+    public void A_host_that_reads_no_variables_follows_the_variable_unless_it_sets_its_environment(
+        string? set, string? variable, string? why)
+    {
+        using var host = (set is null ? new HostBuilder() : new HostBuilder().UseEnvironment(set)).Build();
+
+        var refusal = Record.Exception(() => DevelopmentNode.RequireDevelopment(host.Services, "become a node", variable));
+
+        Assert.Equal(why is null, refusal is null);
+        Assert.Contains(why ?? "", refusal?.Message ?? "", StringComparison.Ordinal);
+    }
+
+    [Fact, Gate]
+    public async Task A_front_end_joins_and_uses_the_entities()
+    {
+        using var front = HostOf(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering()
+            .WithShardRegionProxy<Cart>("carts", roleName: null!, new Cart.Extractor()));
+        using var host = HostOf(akka => AddShop(akka.WithDevelopmentNode(InFolder).WithReplicatedPersistence(), new ShardOptions()));
+        await Task.WhenAll(front.StartAsync(), host.StartAsync());
+
+        await ClusterOf(front).JoinAsync(ClusterOf(host).SelfAddress).WaitAsync(Patience);
+
+        Assert.Equal("tea", await AddAsync(front.Services.GetRequiredService<ActorRegistry>().Get<Cart>(), "tea"));
+        Assert.Null(CoordinatedShutdown.Get(ClusterOf(host).System).ShutdownReason);
+        await front.StopAsync();
+        await host.StopAsync();
+    }
+
     [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_second_member_stops_the_application(bool hasBootstrap)
+    public async Task A_second_node_stops_the_application_although_it_has_no_role(bool hasBootstrap)
     {
-        using var other = HostOf(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering());
+        using var other = HostOf(akka => akka.WithRemoting("127.0.0.1", 0).WithReplication(options =>
+        {
+            (options.Cluster, options.Node, options.InitialNodes) = ("shop", "n1", ["n1"]);
+            options.DataDirectory = Path.Combine(_folder, "other");
+        }).WithClustering());
         var bootstrap = hasBootstrap ? "akka.management.cluster.bootstrap.new-cluster-enabled = on" : "unused = on";
         using var host = HostOf(akka => akka.WithDevelopmentNode(InFolder).AddHocon(bootstrap, HoconAddMode.Append));
         await Task.WhenAll(other.StartAsync(), host.StartAsync());
@@ -91,7 +126,8 @@ public sealed class DevelopmentNodeTests : IDisposable
         await host.WaitForShutdownAsync().WaitAsync(Patience);
         Assert.NotEqual(0, Environment.ExitCode);
         Environment.ExitCode = 0;
-        ((ExtendedActorSystem)other.Services.GetRequiredService<ActorSystem>()).Abort();
+        ClusterOf(other).System.Abort();
+        await ClusterOf(other).System.WhenTerminated;
     }
 
     [Fact, Gate]
@@ -120,7 +156,7 @@ public sealed class DevelopmentNodeTests : IDisposable
         return builder.Build();
     }
 
-    private void InFolder(ReplicationOptions options) => options.DataDirectory = _folder;
+    private void InFolder(ReplicationOptions options) => options.DataDirectory = Path.Combine(_folder, "dev");
 
     private async Task RefusedAsync(string why, Action<AkkaConfigurationBuilder> configure, string environment = "Development")
     {

@@ -1,13 +1,16 @@
+using System.Reflection;
 using PublicApiGenerator;
 
 namespace Actors.Persistence.Tests;
 
 public sealed class PublicApiTests
 {
-    [Fact]
-    public void The_public_types_of_the_package_are_the_approved_ones()
+    [Theory]
+    [InlineData("Actors.Persistence")]
+    [InlineData("Actors.Application")]
+    public void The_public_types_of_a_package_are_the_approved_ones(string package)
     {
-        var api = typeof(ReplicatedJournal).Assembly.GeneratePublicApi(new ApiGeneratorOptions { IncludeAssemblyAttributes = false });
-        Approved.Require("Actors.Persistence", api.ReplaceLineEndings("\n").TrimEnd().Split('\n'), "Programs that were written against a release must still compile and run.");
+        var api = Assembly.Load(package).GeneratePublicApi(new ApiGeneratorOptions { IncludeAssemblyAttributes = false });
+        Approved.Require(package, api.ReplaceLineEndings("\n").TrimEnd().Split('\n'), "Programs that were written against a release must still compile and run.");
     }
 }

@@ -28,6 +28,7 @@ public sealed partial class SnippetTests
             static IServiceCollection services;
             static AkkaConfigurationBuilder akka;
             static Microsoft.AspNetCore.Builder.WebApplicationBuilder builder;
+            static ActorsBuilder actors;
             static KeyValueClient map;
             static ReplicationOptions options;
             static IReplication replication;
@@ -67,7 +68,6 @@ public sealed partial class SnippetTests
     [Theory, Gate]
     [InlineData("docs/start/from-sql.md", "Akka.Streams.Dsl Npgsql System.Data")]
     [InlineData("docs/develop/changing-your-code.md", "Actors.Persistence.Projections")]
-    [InlineData("docs/develop/client-nodes.md")]
     [InlineData("docs/develop/effects.md", "System.Net.Http")]
     [InlineData("docs/develop/embedding.md", "Actors.Hosting.Http Microsoft.AspNetCore.Builder")]
     [InlineData("docs/develop/key-value.md")]
@@ -76,16 +76,18 @@ public sealed partial class SnippetTests
     [InlineData("docs/develop/named-types.md", "NodaTime.Serialization.SystemTextJson")]
     [InlineData(
         "docs/develop/persistence.md",
-        "Actors.Hosting.Http Actors.TestKit Akka.Cluster.Sharding Akka.Persistence "
+        "Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Akka.Persistence "
         + "Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
     [InlineData("docs/develop/projections.md", "Actors.Persistence.Projections Npgsql System.Data.Common")]
     [InlineData("docs/develop/requests.md", "Akka.Persistence")]
     [InlineData("docs/develop/simulator.md", "Actors.TestKit")]
-    [InlineData("docs/develop/state-machines.md", "Actors.Hosting.Http Actors.Replication.Operations Actors.TestKit Xunit")]
+    [InlineData(
+        "docs/develop/state-machines.md", "Actors.Replication.Operations Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Xunit")]
     [InlineData("docs/operate/changing-protocols.md", "Actors.Clustering")]
     [InlineData("docs/operate/creating.md")]
     [InlineData("docs/operate/failover.md")]
     [InlineData("docs/operate/operations.md", "Actors.Clustering")]
+    [InlineData("docs/operate/security.md")]
     [InlineData("docs/cdn/origins.md")]
     [InlineData("docs/messaging/broadcast.md", "Actors.Broadcast Actors.Hosting.Http")]
     [InlineData("docs/messaging/byzantine-faults.md", "Actors.Broadcast")]
@@ -93,14 +95,14 @@ public sealed partial class SnippetTests
     [InlineData("docs/messaging/reliable-links.md", "Actors.Delivery")]
     [InlineData("docs/reference/changing-state-machines.md")]
     [InlineData("docs/reference/hosting.md")]
+    [InlineData("docs/reference/older-calls.md", "Actors.Hosting.Http Actors.Persistence.Projections Actors.TestKit")]
     [InlineData("docs/reference/persistence.md", "Akka.Persistence.Hosting Akka.Persistence.Journal")]
     [InlineData("docs/reference/simulator.md", "Actors.TestKit")]
     [InlineData("docs/reference/state-machines.md")]
     [InlineData("src/Actors/README.md")]
-    [InlineData("src/Actors.Hosting/README.md")]
-    [InlineData("src/Actors.Persistence/README.md")]
+    [InlineData("src/Actors.Application/README.md")]
     [InlineData("src/Actors.TestKit/README.md", "Actors.TestKit")]
-    [InlineData("README.md")]
+    [InlineData("README.md", "Akka.Persistence")]
     public void The_snippets_of_a_page_compile_and_drop_no_result(string page, string ownNamespace = "") =>
         Assert.All(Compiled(ManualPage.Read(page), ownNamespace), snippet => Assert.Empty(
             from statement in snippet.SyntaxTree.GetRoot().DescendantNodes().OfType<ExpressionStatementSyntax>()

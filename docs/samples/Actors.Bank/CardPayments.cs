@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Actors.Typed;
 
 namespace Actors.Bank;

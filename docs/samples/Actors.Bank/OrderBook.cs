@@ -1,16 +1,12 @@
-using System.Text.Json.Serialization;
 using Actors.Persistence.Projections;
 using Actors.Typed;
 using Akka.Persistence.Query;
 
 namespace Actors.Bank;
 
-/// <summary>Declares the names under which the journal stores events.</summary>
-[JsonDerivedType(typeof(Order), "order")]
-internal interface IBankEvent;
-
 /// <summary>A customer's order of a transfer. It is also the event in the journal.</summary>
-internal sealed record Order(int From, int To, int Amount) : IBankEvent;
+[Name("order")]
+internal sealed record Order(int From, int To, int Amount) : IRequest<Order>;
 
 internal sealed record ShowTotals : IQuery<Totals>;
 

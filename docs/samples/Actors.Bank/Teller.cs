@@ -3,12 +3,12 @@ using Akka.Persistence;
 
 namespace Actors.Bank;
 
-/// <summary>Writes the orders of one node into the journal: an ordinary persistent actor of Akka.NET.</summary>
+/// <summary>Writes the orders of some accounts into the journal: an ordinary persistent actor of Akka.NET.</summary>
 internal sealed class Teller : ReceivePersistentActor
 {
-    public Teller(string node)
+    public Teller(string id)
     {
-        PersistenceId = $"teller-{node}";
+        PersistenceId = $"teller-{id}";
         Command<Order>(order => PersistAsync(order, stored => Sender.Tell(stored)));
     }
 

@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Persistence;
@@ -26,25 +25,24 @@ public sealed class Cart : ReceivePersistentActor
     /// <inheritdoc/>
     public override string PersistenceId { get; }
 
-    /// <summary>Declares the names under which the messages are sent and the events are stored.</summary>
-    [JsonDerivedType(typeof(Add), "add"), JsonDerivedType(typeof(Show), "show")]
-    [JsonDerivedType(typeof(Contents), "contents"), JsonDerivedType(typeof(Added), "added")]
-    public interface IMessage;
-
     /// <summary>A message for one cart.</summary>
-    public abstract record ToCart(string Id) : IMessage;
+    public abstract record ToCart(string Id);
 
     /// <summary>Puts an item into the cart. The answer comes when it is stored.</summary>
+    [Name("add")]
     public sealed record Add(string Id, string Item) : ToCart(Id);
 
     /// <summary>Asks for the contents.</summary>
+    [Name("show")]
     public sealed record Show(string Id) : ToCart(Id);
 
     /// <summary>The answer to <see cref="Add"/> and <see cref="Show"/>.</summary>
-    public sealed record Contents(string[] Items) : IMessage;
+    [Name("contents")]
+    public sealed record Contents(string[] Items);
 
     /// <summary>The event that the journal stores.</summary>
-    public sealed record Added(string Item) : IMessage;
+    [Name("added")]
+    public sealed record Added(string Item);
 
     /// <summary>Tells sharding which cart a message is for.</summary>
     public sealed class Extractor() : HashCodeMessageExtractor(maxNumberOfShards: 10)

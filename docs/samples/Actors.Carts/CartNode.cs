@@ -1,12 +1,8 @@
 using System.Globalization;
-using Actors.Hosting;
-using Actors.Hosting.Http;
-using Actors.Persistence;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
-using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -18,7 +14,7 @@ public static class CartNode
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    /// <summary>Starts this program as a node, with the arguments of <see cref="RunAsync"/>.</summary>
+    /// <summary>Starts this program as a node, with the arguments of <see cref="SettingsOf"/>.</summary>
     public static NodeProcess Start(string node, IReadOnlyList<int> ports, string folder)
     {
         // A test runs the story in its own process. The nodes always run this program.
@@ -26,39 +22,42 @@ public static class CartNode
         return new NodeProcess([Environment.ProcessPath!, .. program, node, folder, .. ports.Select(port => port.ToString(CultureInfo.InvariantCulture))], Path.Combine(folder, $"{node}.log"));
     }
 
-    /// <summary>Runs the node until its input ends.</summary>
+    /// <summary>The settings of a node, as they would be in appsettings.json or in environment variables.</summary>
     /// <param name="node">n1, n2 or n3.</param>
-    /// <param name="ports">The ports of the three nodes. On a fourth one, this node serves the page and the commands.</param>
+    /// <param name="ports">The ports of the three nodes. On a fourth one, this node serves the dashboard and the commands.</param>
     /// <param name="folder">The folder that holds a folder for each node.</param>
-    /// <param name="keepsOldForm">True for a roll-out beside nodes that do not read the declared names yet.</param>
-    public static async Task RunAsync(string node, IReadOnlyList<int> ports, string folder, bool keepsOldForm = false)
+    public static string[] SettingsOf(string node, IReadOnlyList<int> ports, string folder) =>
+    [
+        "Actors:Cluster=shop",
+        $"Actors:Node={node}",
+        $"Actors:Address=127.0.0.1:{ports[node[1] - '1']}",
+        $"Actors:DataDirectory={Path.Combine(folder, node)}",
+        $"Actors:Http:Port={(ports.Count > 3 ? ports[3] : null)}",
+        .. Enumerable.Range(0, 3).Select(i => $"Actors:Seeds:{i}=127.0.0.1:{ports[i]}"),
+        .. Enumerable.Range(0, 3).Select(i => $"Actors:InitialNodes:{i}=n{i + 1}"),
+    ];
+
+    /// <summary>Runs the node until its input ends.</summary>
+    /// <param name="settings">As of <see cref="SettingsOf"/>.</param>
+    /// <param name="configure">Changes the node's features.</param>
+    public static async Task RunAsync(string[] settings, Action<ActorsBuilder> configure)
     {
-        var addresses = ports.Take(3).Index().ToDictionary(port => $"n{port.Index + 1}", port => $"127.0.0.1:{port.Item}");
-        var builder = Host.CreateApplicationBuilder();
+        var builder = Host.CreateApplicationBuilder(settings);
         builder.Logging.ClearProviders().AddSimpleConsole(console => console.SingleLine = true).AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
-        builder.Services.AddAkka("shop", akka => WithApi(akka, ports)
+
+        // An application of Akka.Hosting as it is today, and the one call that gives it a journal.
+        var sharding = new ShardOptions { RememberEntities = true, RememberEntitiesStore = RememberEntitiesStore.Eventsourced };
+        builder.Services.AddAkka("shop", akka => akka
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-            .AddHocon("akka.cluster.retry-unsuccessful-join-after = 1 s", HoconAddMode.Prepend)      // a restarted node is refused until its old member is removed
-            .WithRemoting("127.0.0.1", ports[node[1] - '1'])
-            .WithClustering(new ClusterOptions { SeedNodes = [.. addresses.Values.Select(address => $"akka.tcp://shop@{address}")] })
-            .WithReplication(options =>
-            {
-                (options.Cluster, options.Node, options.DataDirectory) = ("shop", node, Path.Combine(folder, node));
-                foreach (var (name, address) in addresses)
-                    options.Nodes[name] = address;
-            })
-            .WithNamedTypes<Cart.IMessage>(names => names.ReadOnly = keepsOldForm)
-            .WithReplicatedPersistence()
-            .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), new Cart.Extractor(), new ShardOptions { RememberEntities = true }));
+            .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), new Cart.Extractor(), sharding));
+        builder.Services.AddReplication(builder.Configuration, configure);
+
         using var host = builder.Build();
         await host.StartAsync();
         var carts = await host.Services.GetRequiredService<IRequiredActor<Cart>>().GetAsync();
         while (await Console.In.ReadLineAsync() is { } line)
             await Console.Out.WriteLineAsync(await AnswerAsync(carts, line.Split(' ')));
     }
-
-    private static AkkaConfigurationBuilder WithApi(AkkaConfigurationBuilder akka, IReadOnlyList<int> ports) =>
-        ports is [_, _, _, var port] ? akka.WithReplicationApi(port) : akka;
 
     private static async Task<string> AnswerAsync(IActorRef carts, string[] command)
     {

@@ -40,13 +40,11 @@ internal static class CartPod
             .AddHocon("akka.cluster.shutdown-after-unsuccessful-join-seed-nodes = 60 s", HoconAddMode.Prepend)
             .WithRemoting(host, AkkaPort)
             .WithClustering()
-            .WithReplication()
             .WithReplicationProbes()
-            .WithNamedTypes<Cart.IMessage>()
-            .WithReplicatedPersistence()
             .WithReplicatedLease()
             .WithHealthCheck("member", (system, _, _) => Task.FromResult(HealthOf(Cluster.Get(system).SelfMember)), tags: ["serving"])
             .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), new Cart.Extractor(), shards));
+        builder.Services.AddReplication(builder.Configuration);     // the block actors of the HOCON makes it a client node
 
         await using var app = builder.Build();
         app.MapHealthChecks("/healthz/live", new() { Predicate = check => check.Tags.Contains("live") });

@@ -10,7 +10,8 @@ if (args is ["--pod", var file])
 // The story starts this program again for each node.
 if (args is [var node, var data, .. var ports])
 {
-    await CartNode.RunAsync(node, [.. ports.Select(port => int.Parse(port, CultureInfo.InvariantCulture))], data);
+    var settings = CartNode.SettingsOf(node, [.. ports.Select(port => int.Parse(port, CultureInfo.InvariantCulture))], data);
+    await CartNode.RunAsync(settings, carts => carts.FastFailover = true);
     return;
 }
 

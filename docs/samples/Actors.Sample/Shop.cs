@@ -1,9 +1,5 @@
-using Actors.Hosting;
 using Actors.Replication;
 using Akka.Actor;
-using Akka.Cluster.Hosting;
-using Akka.Hosting;
-using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -14,15 +10,6 @@ namespace Actors.Sample;
 /// <summary>One node of the shop: a host with an actor system, a replica of the inventory, and the application's own services.</summary>
 public sealed class Shop : IAsyncDisposable
 {
-    private const string AkkaSettings = """
-        akka.stdout-loglevel = OFF                        # the story says what matters
-        akka.cluster.downing-provider-class = ""          # nobody ends a node because another one is away
-        akka.coordinated-shutdown.phases {                # a node that stops says goodbye and does not wait for long to be heard: the others may stop as well
-          cluster-leave.timeout = 1 s
-          cluster-exiting.timeout = 1 s
-        }
-        """;
-
     private readonly IHost _host;
 
     private Shop(string node, IHost host)
@@ -45,24 +32,18 @@ public sealed class Shop : IAsyncDisposable
     /// <param name="folder">Where the nodes keep their data, each in a folder of its own.</param>
     public static async Task<Shop> StartAsync(string node, IReadOnlyDictionary<string, int> ports, string folder)
     {
-        var builder = Host.CreateApplicationBuilder();
+        // A real application has these settings in appsettings.json and in environment variables.
+        var builder = Host.CreateApplicationBuilder(
+        [
+            "Actors:Cluster=shop",
+            $"Actors:Node={node}",
+            $"Actors:Address=127.0.0.1:{ports[node]}",
+            $"Actors:DataDirectory={Path.Combine(folder, node)}",
+            .. ports.Values.Select((port, i) => $"Actors:Seeds:{i}=127.0.0.1:{port}"),
+            .. ports.Keys.Select((name, i) => $"Actors:InitialNodes:{i}={name}"),
+        ]);
         builder.Logging.ClearProviders();
-        builder.Services.AddAkka("shop", akka => akka
-            .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-            .WithRemoting("127.0.0.1", ports[node])
-            .AddHocon(AkkaSettings, HoconAddMode.Prepend)
-            .WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://shop@127.0.0.1:{ports.Values.Min()}"] })
-            .WithReplication(options =>
-            {
-                options.Cluster = "shop";
-                options.Node = node;
-                options.DataDirectory = Path.Combine(folder, node);
-                foreach (var (name, port) in ports)
-                    options.Nodes[name] = $"127.0.0.1:{port}";
-                options.AddGroup(Warehouse.Group, () => new Inventory());
-            }));
-        builder.Services.AddReplication();
-        builder.Services.AddHealthChecks();
+        builder.AddActors("shop", shop => shop.AddGroup<Inventory>(Warehouse.Group));
         builder.Services.AddSingleton<Warehouse>();
         var host = builder.Build();
         await host.StartAsync();
@@ -81,7 +62,8 @@ public sealed class Shop : IAsyncDisposable
     public async Task<string> PrimaryAsync()
     {
         var statuses = await Replication.StatusAsync(TimeSpan.FromMilliseconds(500));
-        return statuses.Where(s => s.Role is ReplicaRole.Primary).MaxBy(s => s.Epoch)?.Node.Value ?? throw new InvalidOperationException("there is no primary");
+        return statuses.Where(s => s.Group.Value == Warehouse.Group && s.Role is ReplicaRole.Primary).MaxBy(s => s.Epoch)?.Node.Value
+            ?? throw new InvalidOperationException("there is no primary");
     }
 
     /// <summary>Ends the actor system on the spot: nothing is handed over, no goodbye is said. The data stays.</summary>

@@ -17,7 +17,7 @@ internal sealed class RecordingExchange(ActorSystem system, RecordingEndpoint ow
     {
         try
         {
-            system.ActorOf(Props.Create(() => new Answerer(own)), ActorName);
+            system.ActorOf(LocalProps.Create(() => new Answerer(own)), ActorName);
         }
         catch (InvalidActorNameException)
         {

@@ -23,6 +23,8 @@ internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions o
     /// <exception cref="ConfigurationException">A setting is wrong, or the port is in use.</exception>
     public void Build(ActorSystem system, NodeSettings settings)
     {
+        if (IsInTest(system))
+            return;
         var address = AddressOf(settings);
         var application = DependencyResolver.For(system).Resolver;
         options.TokensFile ??= application.GetService<IOptions<ReplicationApiOptions>>()?.Value.TokensFile;     // no open door beside it
@@ -54,6 +56,8 @@ internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions o
 
     public async Task StartAsync(ActorSystem system)
     {
+        if (IsInTest(system))
+            return;
         var replication = ReplicationExtension.Of(system);      // it has called Build
         if (_app is null)
             throw new ConfigurationException("WithReplicationApi is called twice: a node has one server of its own");
@@ -62,6 +66,8 @@ internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions o
         replication.HttpUrl = _app.Services.GetRequiredService<NodeInfo>().Http;
         _app.Logger.LogInformation("The dashboard and the HTTP API are at {Url}", replication.HttpUrl);
     }
+
+    private static bool IsInTest(ActorSystem system) => DependencyResolver.For(system).Resolver.GetService<InMemoryNode>() is not null;
 
     private static async Task<Done> StopAsync(WebApplication app)
     {

@@ -27,7 +27,7 @@ internal sealed class ConnectionKeeper : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(DirectConnections connections) => Akka.Actor.Props.Create(() => new ConnectionKeeper(connections));
+    public static Props Props(DirectConnections connections) => LocalProps.Create(() => new ConnectionKeeper(connections));
 
     // The system waits for this, but not for every callback of RegisterOnTermination.
     protected override void PostStop()

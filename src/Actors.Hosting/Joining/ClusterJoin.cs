@@ -53,7 +53,11 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
     /// <summary>Create it at top level under <see cref="Name"/>, where the other nodes look for it.</summary>
     /// <param name="replication">The replication of this node.</param>
     /// <param name="restart">Restarts this node. A node must restart to change to another cluster.</param>
-    public static Props Props(ReplicationExtension replication, Action restart) => Akka.Actor.Props.Create(() => new ClusterJoin(replication, restart));
+    public static Props Props(ReplicationExtension replication, Action restart) =>
+        LocalProps.Create(() => new ClusterJoin(replication, restart));
+
+    /// <summary>True when the application forms its Akka cluster with Cluster.Bootstrap.</summary>
+    public static bool HasBootstrap(Config config) => config.HasPath("akka.management.cluster.bootstrap");
 
     protected override void PreStart()
     {

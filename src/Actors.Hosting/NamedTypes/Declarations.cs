@@ -28,16 +28,16 @@ internal sealed class Declarations : Setup
     /// <summary>What the types show without any value.</summary>
     public List<Finding> Doubts { get; } = [];
 
-    /// <summary>Checks and adds the types that <paramref name="baseType"/> lists, and returns them.</summary>
-    public IEnumerable<Type> Add(Type baseType, NamedTypeOptions options)
+    /// <summary>True when the replicated journal refuses an application's type that only Akka's JSON serializer could store.</summary>
+    public bool RequiresNames { get; set; }
+
+    /// <summary>Checks the list of <paramref name="baseType"/>, and returns it.</summary>
+    public static List<(string Name, Type Type)> ListedBy(Type baseType)
     {
         var listed = baseType.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false).ToList();
         if (listed.Count == 0)
             throw new ConfigurationException($"{baseType} lists no types: give it [JsonDerivedType(typeof(AType), \"a name\")] for each");
-        Add([.. listed.Select(entry => (NameOf(entry, baseType), entry.DerivedType))], options);
-        if (options.ReadOnly)
-            Trial.Add(baseType);
-        return listed.Select(entry => entry.DerivedType);
+        return listed.ConvertAll(entry => (NameOf(entry, baseType), entry.DerivedType));
     }
 
     /// <exception cref="ConfigurationException">JSON cannot build a type, or the strict mode has a doubt.</exception>
@@ -60,7 +60,7 @@ internal sealed class Declarations : Setup
         }
 
         if (doubts.FindAll(options.Refuses) is [_, ..] refused)
-            throw new ConfigurationException($"WithNamedTypes is strict, and {FindingLog.LineOf(refused.Distinct())}");
+            throw new ConfigurationException($"named types are strict, and {FindingLog.LineOf(refused.Distinct())}");
         Doubts.AddRange(doubts);
     }
 

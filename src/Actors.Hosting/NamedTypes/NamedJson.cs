@@ -23,6 +23,7 @@ internal static class NamedJson
             Converters =
             {
                 new ActorRefConverter(system), new ActorPathConverter(), new BigIntegerConverter(), new DeliveryConverter(serializer),
+                new DoneConverter(),
             },
         };
         return new LosslessJson(options, GroupLevel.Newest, names.Derived);

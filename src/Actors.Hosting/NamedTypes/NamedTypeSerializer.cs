@@ -88,7 +88,7 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
         {
             var shown = manifest[..Math.Min(manifest.Length, MaxShownName)].ReplaceLineEndings(" ");
             throw new SerializationException(
-                $"no type has the name '{shown}' on this node: list it with [JsonDerivedType], or upgrade the node");
+                $"no type has the name '{shown}' on this node: declare the name, or upgrade the node");
         }
 
         try
@@ -104,7 +104,7 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
     private static Finding Unlisted(Type type) => new(
         Severity.Loss,
         type,
-        $"{type} has no declared name: add [JsonDerivedType(typeof({type.Name}), \"a name\")] to the base type in WithNamedTypes");
+        $"{type} has no declared name: give it [Name(\"a-name\")], or a [JsonDerivedType] on the base type in WithNamedTypes");
 
     private sealed class RefusedValueException(Finding[] findings) : Exception(FindingLog.LineOf(findings))
     {

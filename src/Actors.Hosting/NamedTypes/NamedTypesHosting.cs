@@ -29,14 +29,24 @@ public static class NamedTypesHosting
         ArgumentNullException.ThrowIfNull(builder);
         var options = new NamedTypeOptions();
         configure?.Invoke(options);
-        var declared = builder.Setups.OfType<Declarations>().FirstOrDefault() ?? AddDeclarations(builder);
-        var listed = declared.Add(typeof(TBase), options);
-        FormerNames.AddTo(declared, options.FormerNames);
-        declared.Fallback.AddTo(builder);
+        var listed = Declarations.ListedBy(typeof(TBase));
 
         // With the binding of the base type, a type that is missing in its list is refused, and does not reach Akka's fallback.
-        Type[] bound = options.ReadOnly ? [] : [typeof(TBase), .. listed];
-        return builder.WithCustomSerializer("actors-named-types", bound, system =>
+        return builder.WithDeclaredTypes(listed, [typeof(TBase), .. listed.Select(each => each.Type)], options);
+    }
+
+    /// <param name="named">The types that this node reads.</param>
+    /// <param name="bound">The types that it writes under their names, with all that derive from them.</param>
+    internal static AkkaConfigurationBuilder WithDeclaredTypes(
+        this AkkaConfigurationBuilder builder, IEnumerable<(string Name, Type Type)> named, Type[] bound, NamedTypeOptions options)
+    {
+        var declared = builder.Setups.OfType<Declarations>().FirstOrDefault() ?? AddDeclarations(builder);
+        declared.Add(named, options);
+        if (options.ReadOnly)
+            Array.ForEach(bound, declared.Trial.Add);
+        FormerNames.AddTo(declared, options.FormerNames);
+        declared.Fallback.AddTo(builder);
+        return builder.WithCustomSerializer("actors-named-types", options.ReadOnly ? [] : bound, system =>
         {
             declared.Fallback.RequireFormerNames(system);
             return declared.Trial.Serializer = new NamedTypeSerializer(system, declared);

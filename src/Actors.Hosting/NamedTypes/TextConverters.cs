@@ -3,6 +3,7 @@ using System.Numerics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Actors.Typed.RoundTrips;
+using Akka;
 using Akka.Actor;
 using Akka.Serialization;
 
@@ -79,4 +80,12 @@ internal sealed class BigIntegerConverter : TextConverter<BigInteger>
     protected override BigInteger Parse(string text) => BigInteger.Parse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture);
 
     protected override string Format(BigInteger value) => value.ToString(CultureInfo.InvariantCulture);
+}
+
+/// <summary>Writes Akka's reply without a content.</summary>
+internal sealed class DoneConverter : TextConverter<Done>
+{
+    protected override Done Parse(string text) => Done.Instance;
+
+    protected override string Format(Done value) => "";
 }

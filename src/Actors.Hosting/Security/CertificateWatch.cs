@@ -34,7 +34,7 @@ internal sealed class CertificateWatch : UntypedActor, IWithTimers
     private Measurement<double> Remaining => new((_identity.Until - TimeProvider.System.GetUtcNow()).TotalSeconds, new KeyValuePair<string, object?>("node", _node.Value));
 
     public static Props Props(NodeId node, NodeIdentity identity, IDictionary<string, string>? labels = null) =>
-        Akka.Actor.Props.Create(() => new CertificateWatch(node, identity, labels));
+        LocalProps.Create(() => new CertificateWatch(node, identity, labels));
 
     protected override void PreStart()
     {

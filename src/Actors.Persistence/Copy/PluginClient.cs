@@ -87,7 +87,7 @@ internal sealed class PluginClient(ActorSystem system, JournalPlugins plugins, C
     private async Task<List<object>> AskAsync(IActorRef plugin, string id, Func<IActorRef, object> request, Func<object, bool> isLast)
     {
         var done = new TaskCompletionSource<List<object>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var asker = system.ActorOf(Props.Create<Collector>(isLast, done));
+        var asker = system.ActorOf(LocalProps.Create(() => new Collector(isLast, done)));
         try
         {
             plugin.Tell(request(asker), asker);

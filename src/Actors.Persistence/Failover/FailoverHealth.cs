@@ -36,10 +36,15 @@ internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers
         return IsShutOut ? HealthCheckResult.Unhealthy(trouble, data: data) : HealthCheckResult.Degraded(trouble, data: data);
     }
 
-    public void LogChanges()
+    /// <param name="isFirstStart">True while a new node waits for its cluster, which has a line of its own in the log.</param>
+    public void LogChanges(bool isFirstStart)
     {
         var (trouble, now) = (Trouble(), SystemClock.Instance.Elapsed);
-        if (trouble is null)
+        if (isFirstStart)
+        {
+            _wellAt = now;
+        }
+        else if (trouble is null)
         {
             if (_warned is not null)
                 log.Info("this member has a lease, and failovers are fast");
@@ -65,7 +70,7 @@ internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers
         if (roster.BrokenLinks.Where(link => members.All.ContainsKey(link.One)).ToList() is [var (one, other), ..])
             return $"the link between {NameOf(one)} and {NameOf(other)} is broken{WhyStay(one, other)}";
         var lacking = members.All.FirstOrDefault(member => !member.Value.HasCall).Key;
-        return lacking is null ? null : $"failovers are slow until all members call WithFastFailover(): {lacking} does not";
+        return lacking is null ? null : $"failovers are slow until all members have fast failover: {lacking} does not";
     }
 
     private string WhyStay(params string[] runs)

@@ -15,7 +15,8 @@ internal static class FailoverSettings
     private const string Timeout = "akka.cluster.fast-failover.timeout";
     private const string Provider = "akka.cluster.downing-provider-class";
     private const string Identification = "akka.cluster.singleton-proxy.singleton-identification-interval";
-    private const string Order = "call WithFastFailover() after the clustering, WithReplicatedPersistence() and your own HOCON";
+    private const string Order =
+        "call WithFastFailover() after the clustering, WithReplicatedPersistence() and your own HOCON, or set FastFailover in its place";
 
     private static readonly (string Key, Type Akkas, Type Gated)[] Mailboxes =
     [
@@ -26,7 +27,7 @@ internal static class FailoverSettings
 
     public static void AddTo(AkkaConfigurationBuilder builder)
     {
-        if (!NodeRole.HasClustering(builder) || !builder.Setups.OfType<GroupSetup<JournalMachine>>().Any())
+        if (!NodeRole.HasClustering(builder) || !builder.HasJournalGroups())
             throw new ConfigurationException(Order);
         var config = builder.Configuration.Value;
         foreach (var (key, akkas, gated) in Mailboxes)

@@ -27,6 +27,7 @@ internal sealed class FastFailover : IExtension
 
     private readonly ExtendedActorSystem _system;
     private readonly Cluster _cluster;
+    private readonly ClusterNode _node;
     private readonly ILoggingAdapter _log;
     private readonly SeparateClient _reader, _writer;       // in one client, a read would wait for a write
     private readonly PortProbes _probes;
@@ -47,6 +48,7 @@ internal sealed class FastFailover : IExtension
         var timeout = FailoverSettings.CheckedTimeout(system);
         var (node, gates) = (IHostedNode.Of(system).Node, system.Settings.Setup.Get<Gates>().Value);
         (_system, _cluster, _log) = (system, Cluster.Get(system), Logging.GetLogger(system, typeof(FastFailover)));
+        _node = node;
         var journal = PersistenceGroups.Of(system).DefaultJournal;
         _probes = new PortProbes(node.Jobs, Matters, () => _wake.Set());
         _members = new AkkaMembers(system, journal, _probes);
@@ -180,7 +182,7 @@ internal sealed class FastFailover : IExtension
         ((RosterDowning)_cluster.DowningProvider).RunResolver(!_renewer.RosterDecides);
         if (_renewer.RosterDecides && Outage > TimeoutsOfOutage * _renewer.Times.CalmTimeout)
             _evictions.AdmitRestartedNodes(_renewer.Roster);
-        _health.LogChanges();
+        _health.LogChanges(isFirstStart: _node.Root?.Local is { Identity: null, IsReleased: false });
     }
 
     // Akka has quarantined an evicted member, so its replicas are of no use to the others. Only a restart brings them back.

@@ -1,30 +1,26 @@
-using System.Text.Json.Serialization;
+using Actors;
 using Akka.Actor;
-using Akka.Cluster.Sharding;
 using Akka.Persistence;
 
 namespace AppNamespace;
 
-/// <summary>Nodes and the journal know each type by its name here. Keep these names, and rename the classes as you like.</summary>
-[JsonDerivedType(typeof(AddItem), "add-item")]
-[JsonDerivedType(typeof(GetItems), "get-items")]
-[JsonDerivedType(typeof(CartItems), "cart-items")]
-[JsonDerivedType(typeof(ItemAdded), "item-added")]
-public interface ICartMessage;
-
-public abstract record CartCommand(string CartId) : ICartMessage;
+// Nodes and the journal know each type by its [Name]. Keep these names, and rename the classes as you like.
 
 /// <summary>A cart holds each item once, so a client may repeat this command.</summary>
-public sealed record AddItem(string CartId, string Item) : CartCommand(CartId);
+[Name("add-item")]
+public sealed record AddItem(string Item) : IRequest<CartItems>;
 
-public sealed record GetItems(string CartId) : CartCommand(CartId);
+[Name("get-items")]
+public sealed record GetItems : IRequest<CartItems>;
 
-public sealed record CartItems(string[] Items) : ICartMessage;
+[Name("cart-items")]
+public sealed record CartItems(string[] Items);
 
 /// <summary>The journal stores this event as JSON, so keep the names of its properties.</summary>
-public sealed record ItemAdded(string Item) : ICartMessage;
+[Name("item-added")]
+public sealed record ItemAdded(string Item);
 
-/// <summary>Sharding runs each cart on one node, and starts it from its events.</summary>
+/// <summary>Sharding runs each cart on one node, and starts it from its events. The constructor may also ask for services.</summary>
 public sealed class Cart : ReceivePersistentActor
 {
     private readonly List<string> _items = [];
@@ -41,9 +37,6 @@ public sealed class Cart : ReceivePersistentActor
             Reply();
         }));
     }
-
-    public static IMessageExtractor Extractor { get; } =
-        HashCodeMessageExtractor.Create(maxNumberOfShards: 50, message => (message as CartCommand)?.CartId);
 
     public override string PersistenceId { get; }
 

@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using Actors.Hosting;
-using Actors.Membership;
 using Actors.Persistence;
-using Actors.Storage;
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.Persistence.Query;
@@ -23,7 +21,7 @@ namespace Actors.TestKit;
 /// </example>
 public sealed class JournalFixture : IAsyncDisposable
 {
-    private readonly NodeStore _store = new(new InMemoryStore(), Incarnation.Draw(Random.Shared));
+    private readonly NodeStore _store = new TestStore().Store;
     private readonly ConcurrentDictionary<IActorRef, Props> _actors = [];
     private readonly Action<IServiceCollection> _addServices;
     private IHost? _host;
@@ -36,7 +34,7 @@ public sealed class JournalFixture : IAsyncDisposable
             all.AddSingleton<IHostLifetime, NoSignals>().AddReplication().AddAkka("test", builder =>
             {
                 builder.AddHocon($"akka.loglevel = WARNING\n{NoTransport.Hocon}", HoconAddMode.Prepend)
-                    .WithDevelopmentNode(options ?? (_ => { }), _ => _store)
+                    .WithDevelopmentNode(options ?? (_ => { }), _store)
                     .WithReplicatedPersistence();
                 akka?.Invoke(builder);
             });

@@ -7,7 +7,8 @@ namespace Actors.TestKit;
 /// <summary>Gives Akka.Remote an address without a socket. That is enough for an Akka cluster with one member.</summary>
 internal sealed class NoTransport : Transport
 {
-    public static readonly string Hocon = $"akka.remote.dot-netty.tcp.transport-class = \"{typeof(NoTransport).FullName}, Actors.TestKit\"";
+    public static readonly string ClassName = $"{typeof(NoTransport).FullName}, Actors.TestKit";
+    public static readonly string Hocon = $"akka.remote.dot-netty.tcp.transport-class = \"{ClassName}\"";
 
     public NoTransport(ActorSystem system, Config config) =>
         (System, Config, SchemeIdentifier, MaximumPayloadBytes) = (system, config, "tcp", config.GetByteSize("maximum-frame-size") ?? 0);

@@ -12,7 +12,7 @@ internal sealed class ReleasedShop : IDisposable
 
     /// <param name="folder">The unpacked archive.</param>
     /// <param name="payments">The URL that the effects call.</param>
-    public ReleasedShop(ReleasedShopBuild build, string folder, int count, string settings, string payments, ITestOutputHelper output)
+    public ReleasedShop(IReadOnlyList<string> program, string folder, int count, string settings, string payments, ITestOutputHelper output)
     {
         _output = output;
         var (ports, apiPorts, webPorts) = (Ports.Free(count), Ports.Free(count), Ports.Free(count));
@@ -31,7 +31,7 @@ internal sealed class ReleasedShop : IDisposable
                 }
                 """);
             var web = new HttpNode($"http://127.0.0.1:{webPorts[i]}/", null);
-            var process = new LoggedProcess(build.CommandLine, Path.Combine(folder, $"{name}.log"), folder)
+            var process = new LoggedProcess(program, Path.Combine(folder, $"{name}.log"), folder)
             {
                 Variables = { ["ACTORS_CONFIG"] = file, ["ASPNETCORE_URLS"] = web.Url, ["SHOP_PAYMENTS"] = payments },
             };
@@ -42,13 +42,15 @@ internal sealed class ReleasedShop : IDisposable
 
     public int Count => _nodes.Count;
 
+    public Task HealthyAsync() => Task.WhenAll(_nodes.Select(node => RealCluster.UntilAsync($"{node.Web.Url} is ready", async () =>
+        await node.Web.SendAsync(HttpMethod.Get, "healthz") is { Status: 200 } answer ? answer : null)));
+
     /// <summary>Waits until each node is ready, and has a lease from the roster of fast failover.</summary>
     public async Task ReadyAsync()
     {
+        await HealthyAsync();
         foreach (var (_, web) in _nodes)
         {
-            await RealCluster.UntilAsync($"{web.Url} is ready", async () =>
-                await web.SendAsync(HttpMethod.Get, "healthz") is { Status: 200 } answer ? answer : null);
             await RealCluster.UntilAsync($"{web.Url} has a lease", async () =>
                 await web.SendAsync(HttpMethod.Get, "failover") is { Body: "Healthy" } answer ? answer : null);
         }

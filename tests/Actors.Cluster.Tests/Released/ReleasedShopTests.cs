@@ -49,6 +49,18 @@ public sealed class ReleasedShopTests(ReleasedShopBuild build, ITestOutputHelper
         await RequireWorkAsync(shop);
     }
 
+    [LongFact]
+    public async Task The_template_of_today_continues_with_the_carts_and_the_projection_of_the_released_one()
+    {
+        await TemplateBuild.BuildAsync();
+        using var shop = new ReleasedShop([NodeProgram.DotNet, "exec", TemplateBuild.Program], _folder, count: 3, "", "", output);
+        await shop.HealthyAsync();
+
+        await BecomesAsync("""{ "items": ["apples", "pears"] }""", () => shop.WebAsync("GET", "carts/3"));
+        await shop.WebAsync("PUT", "carts/new/pears");
+        await BecomesAsync("""{ "carts": 7 }""", () => shop.WebAsync("GET", "demand/pears"));
+    }
+
     [Fact]
     public async Task A_new_shop_restores_the_backup_and_finishes_its_work()
     {
@@ -127,7 +139,8 @@ public sealed class ReleasedShopTests(ReleasedShopBuild build, ITestOutputHelper
         }
     }
 
-    private ReleasedShop Start(int count, string settings) => new(build, _folder, count, settings, _payments.Urls.Single(), output);
+    private ReleasedShop Start(int count, string settings) =>
+        new(build.CommandLine, _folder, count, settings, _payments.Urls.Single(), output);
 
     private async Task RequireWorkAsync(ReleasedShop shop)
     {

@@ -1,25 +1,31 @@
-using Actors.Hosting;
+using System.Net.Http.Json;
 using Actors.TestKit;
-using Akka.Actor;
+using Microsoft.AspNetCore.Mvc.Testing;
 using Xunit;
 
 namespace AppNamespace.Tests;
 
 public sealed class CartTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    // Each test has its own node in memory, with the real journal.
+    private readonly TestStore _store = new();
 
     [Fact]
-    public async Task A_cart_stores_an_item_once_and_has_it_after_a_restart()
+    public async Task A_cart_holds_an_item_once_and_has_it_after_a_restart()
     {
-        await using var fixture = await JournalFixture.StartAsync(akka => akka.WithNamedTypes<ICartMessage>(names => names.Strict = true));
-        var cart = fixture.ActorOf(Props.Create(() => new Cart("ann")));
-        await cart.Ask<CartItems>(new AddItem("ann", "apples"), Patience);
-        await cart.Ask<CartItems>(new AddItem("ann", "apples"), Patience);
+        await using (var first = Start())
+        {
+            var client = first.CreateClient();
+            (await client.PutAsync("/carts/ann/apples", null)).EnsureSuccessStatusCode();
+            (await client.PutAsync("/carts/ann/apples", null)).EnsureSuccessStatusCode();
+        }
 
-        cart = await fixture.RestartActorAsync(cart);
+        await using var second = Start();
+        var cart = await second.CreateClient().GetFromJsonAsync<CartItems>("/carts/ann");
 
-        Assert.Equal(["apples"], (await cart.Ask<CartItems>(new GetItems("ann"), Patience)).Items);
-        Assert.Equal([new ItemAdded("apples")], await fixture.EventsAsync("cart-ann"));
+        Assert.Equal(["apples"], cart!.Items);
     }
+
+    private WebApplicationFactory<Program> Start() =>
+        new WebApplicationFactory<Program>().WithWebHostBuilder(host => host.ConfigureServices(services => services.AddTestNode(_store)));
 }

@@ -9,7 +9,6 @@ internal sealed class ShopCluster : IAsyncDisposable
     private const int NodeCount = 3;
     private const int ProbesPerNode = 10;
 
-    private static readonly string Project = Path.Combine(SourceTree.Root, "tests/Shared/Actors.Template");
     private static readonly TimeSpan LoadInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RebalanceInterval = TimeSpan.FromSeconds(10);
@@ -27,7 +26,7 @@ internal sealed class ShopCluster : IAsyncDisposable
     {
         Needs.RootAndNetworkNamespaces();
         Network = Network.Create(Network.OfThisProcess, NodeCount);
-        var program = Path.Combine(Project, "bin", SourceTree.Configuration, "net10.0", "Actors.Template.dll");
+        var program = TemplateBuild.Program;
         Nodes = [.. Enumerable.Range(1, NodeCount).Select(number => new ShopNode(number, Network, program, _folder.Path, settings))];
     }
 
@@ -47,12 +46,7 @@ internal sealed class ShopCluster : IAsyncDisposable
 
     public async Task StartAsync(int seed)
     {
-        string[] build =
-        [
-            NodeProgram.DotNet, "build", Project, "--configuration", SourceTree.Configuration,
-            "--no-dependencies", "--disable-build-servers",     // the libraries were built with the tests
-        ];
-        await NodeProgram.RunAsync(build, SourceTree.Root, within: TimeSpan.FromMinutes(15)).SucceedsAsync();
+        await TemplateBuild.BuildAsync();
         _supervision = Task.WhenAll(Nodes.Select(node => node.SuperviseAsync(_stop.Token)));
         Assert.NotNull(await RecoverAsync());
         _load = LoadAsync(new Random(seed));

@@ -1,15 +1,13 @@
-using Actors.Persistence;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Sharding;
-using Akka.Hosting;
 using AppNamespace;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Benchmarks.Shops;
 
 /// <summary>The template's carts under Cluster.Sharding.</summary>
-internal sealed class AkkaShop(ActorSystem system, IRequiredActor<Cart> carts, HealthCheckService health) : IShop<CartItems>
+internal sealed class AkkaShop(ActorSystem system, Entities<Cart> carts, HealthCheckService health) : IShop<CartItems>
 {
     private const double BaseLeaseSeconds = 0.6;
     private const double BaseTimeoutSeconds = 3;
@@ -19,11 +17,12 @@ internal sealed class AkkaShop(ActorSystem system, IRequiredActor<Cart> carts, H
     /// <summary>Short, because a shard that moves may drop a question.</summary>
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
 
-    public Task<CartItems> AddAsync(string cart, string item, CancellationToken stop) =>
-        carts.ActorRef.AskRepeating<CartItems>(new AddItem(cart, item), stop);
+    /// <summary>The same as that of <c>AddEntity</c>.</summary>
+    public static IMessageExtractor Extractor { get; } = HashCodeMessageExtractor.Create(ShopStatus.Shards, _ => null);
 
-    public Task<CartItems> GetAsync(string cart, CancellationToken stop) =>
-        carts.ActorRef.AskRepeating<CartItems>(new GetItems(cart), stop);
+    public Task<CartItems> AddAsync(string cart, string item, CancellationToken stop) => carts[cart].AskRepeating(new AddItem(item), stop);
+
+    public Task<CartItems> GetAsync(string cart, CancellationToken stop) => carts[cart].AskRepeating(new GetItems(), stop);
 
     public async Task<ShopStatus> StatusAsync()
     {
@@ -40,9 +39,9 @@ internal sealed class AkkaShop(ActorSystem system, IRequiredActor<Cart> carts, H
     {
         var cartOfShard = new Dictionary<string, string>();
         for (var i = 0; cartOfShard.Count < ShopStatus.Shards; i++)
-            cartOfShard.TryAdd(Cart.Extractor.ShardId($"{prefix}-{i}", null), $"{prefix}-{i}");
-        await Task.WhenAll(cartOfShard.Values.Select(cart => carts.ActorRef.Ask<CartItems>(new GetItems(cart), ProbeTimeout)));
-        var region = await carts.ActorRef.Ask<ShardRegionStats>(GetShardRegionStats.Instance, ProbeTimeout);
+            cartOfShard.TryAdd(Extractor.ShardId($"{prefix}-{i}", null), $"{prefix}-{i}");
+        await Task.WhenAll(cartOfShard.Values.Select(cart => carts[cart].Ask(new GetItems(), ProbeTimeout)));
+        var region = await carts.Region.Ask<ShardRegionStats>(GetShardRegionStats.Instance, ProbeTimeout);
         return [.. region.Stats.Keys.Select(shard => cartOfShard[shard])];
     }
 

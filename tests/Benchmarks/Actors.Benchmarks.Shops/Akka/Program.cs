@@ -1,8 +1,7 @@
 using System.Text.Json;
+using Actors;
 using Actors.Benchmarks.Shops;
 using Actors.Hosting;
-using Actors.Persistence;
-using Actors.Persistence.Projections;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
@@ -24,24 +23,14 @@ const string Common = """
 
 var builder = Shop.CreateBuilder(args);
 var seeds = builder.Setting("hosts").Split(',').Select(host => $"{host}:{Shop.ClusterPort}").ToList();
-var usesSql = builder.Setting("system") == "akka-sql";
 builder.Services.AddSingleton<IShop<CartItems>, AkkaShop>().AddHealthChecks();
-if (!usesSql)
-    builder.Services.AddReplication();
-builder.Services.AddAkka("app", (akka, services) =>
-{
-    akka.AddHocon(Common, HoconAddMode.Prepend).WithHostLogging(services.GetRequiredService<ILoggerFactory>());
-    if (usesSql)
-        UseSql(akka, builder.Setting("database"));
-    else
-        UseReplication(akka);
-
-    var sharding = new ShardOptions { StateStoreMode = StateStoreMode.DData };
-    akka.WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), Cart.Extractor, sharding).WithAkkaClusterReadinessCheck();
-});
+if (builder.Setting("system") == "akka-sql")
+    AddSql();
+else
+    AddActors();
 Shop.Run<CartItems>(builder);
 
-void UseReplication(AkkaConfigurationBuilder akka)
+void AddActors()
 {
     var config = $$"""
         actors {
@@ -50,11 +39,22 @@ void UseReplication(AkkaConfigurationBuilder akka)
           data-directory = {{JsonSerializer.Serialize(builder.Setting("data"))}}
         }
         """;
-    akka.WithReplicatedNode(config).WithNamedTypes<ICartMessage>(names => names.Strict = true).WithBufferedTransport()
-        .WithReplicatedPersistence().WithProjection<Demand>("demand", Source.All);
-    if (builder.Setting("system") != "actors-resolver")
-        akka.WithFastFailover();
+    builder.AddActors("app", shop =>
+    {
+        shop.AddEntity<Cart>("carts").AddProjection<Demand>("demand");
+        shop.ConfigureAkka(akka => akka.AddHocon($"{Common}\n{config}", HoconAddMode.Prepend));
+        shop.FastFailover = builder.Setting("system") != "actors-resolver";
+    });
 }
+
+void AddSql() => builder.Services.AddSingleton<Entities<Cart>>().AddAkka("app", (akka, services) =>
+{
+    akka.AddHocon(Common, HoconAddMode.Prepend).WithHostLogging(services.GetRequiredService<ILoggerFactory>());
+    UseSql(akka, builder.Setting("database"));
+    var sharding = new ShardOptions { StateStoreMode = StateStoreMode.DData };
+    akka.WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), AkkaShop.Extractor, sharding);
+    akka.WithAkkaClusterReadinessCheck();
+});
 
 void UseSql(AkkaConfigurationBuilder akka, string database)
 {
@@ -72,6 +72,6 @@ void UseSql(AkkaConfigurationBuilder akka, string database)
             await connection.OpenAsync();
             await using var takeLock = new NpgsqlCommand("SELECT pg_advisory_lock(1)", connection);
             await takeLock.ExecuteNonQueryAsync();
-            await system.ActorOf(Props.Create(() => new Cart("first"))).Ask<CartItems>(new GetItems("first"), TimeSpan.FromMinutes(1));
+            await system.ActorOf(Props.Create(() => new Cart("first"))).Ask<CartItems>(new GetItems(), TimeSpan.FromMinutes(1));
         });
 }

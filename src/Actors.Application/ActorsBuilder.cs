@@ -1,0 +1,175 @@
+using System.Reflection;
+using Actors.Hosting;
+using Actors.Persistence.Projections;
+using Actors.Replication;
+using Actors.Sharding;
+using Actors.Typed;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Configuration;
+using Akka.Hosting;
+
+namespace Actors;
+
+/// <summary>Declares what an application has, once for nodes, client nodes, development and tests. The order is free.</summary>
+/// <remarks>Unless a switch says otherwise, it is on after <c>AddActors</c>, and off after <c>AddReplication</c>.</remarks>
+public sealed class ActorsBuilder
+{
+    private readonly Dictionary<Type, string> _entities = [];
+
+    internal ActorsBuilder(bool isNewApplication)
+    {
+        IsNewApplication = isNewApplication;
+        FastFailover = BufferedTransport = RestrictRemoting = RequireNames = FailureStatuses = isNewApplication;
+        HealthPath = isNewApplication ? "/healthz" : null;
+    }
+
+    /// <summary>The entities and singletons of a dead node answer again within seconds. An evicted process needs a restart.</summary>
+    public bool FastFailover { get; set; }
+
+    /// <summary>Akka.Remote sends and receives many messages with one system call.</summary>
+    public bool BufferedTransport { get; set; }
+
+    /// <summary>Peers cannot deploy actors or name types. So each message between nodes needs a name, or a serializer of its own.</summary>
+    public bool RestrictRemoting { get; set; }
+
+    /// <summary>The journal refuses a new event or snapshot that has no name and no serializer of its own. It reads all old ones.</summary>
+    public bool RequireNames { get; set; }
+
+    /// <summary>A web request that fails in a group or an entity gets 503 if it may be repeated, and else 422.</summary>
+    public bool FailureStatuses { get; set; }
+
+    /// <summary>The path of the health checks in the web server, unless the application maps it itself. Null for none.</summary>
+    public string? HealthPath { get; set; }
+
+    /// <summary>Serves the dashboard and the HTTP API at <c>Http:Port</c>, or 8081 in development. On after both calls.</summary>
+    public bool Dashboard { get; set; } = true;
+
+    internal bool IsNewApplication { get; }
+
+    internal IReadOnlyCollection<string> EntityNames => _entities.Values;
+
+    internal Func<GroupSettings, GroupSettings>? Journal { get; private set; }
+
+    internal NamedAssemblies Assemblies { get; } = new();
+
+    internal NamedTypeOptions Names { get; } = new() { Strict = true };
+
+    internal List<Action<ReplicationOptions, IServiceProvider>> NodeSteps { get; } = [];
+
+    internal List<Action<AkkaConfigurationBuilder, IServiceProvider>> AkkaSteps { get; } = [];
+
+    /// <summary>The steps that need the node and its journal.</summary>
+    internal List<Action<AkkaConfigurationBuilder, IServiceProvider>> Features { get; } = [];
+
+    internal List<Action<AkkaConfigurationBuilder>> EffectHandlers { get; } = [];
+
+    /// <summary>Spreads actors with <c>Cluster.Sharding</c>. The services then have <see cref="Entities{TEntity}"/>.</summary>
+    /// <typeparam name="TEntity">Its constructor gets the id as a <see cref="string"/>, and all else from the services.</typeparam>
+    /// <param name="name">The name of the shard region.</param>
+    /// <param name="options">Akka's options, such as <c>RememberEntities</c>.</param>
+    /// <param name="shards">About ten for each node that the cluster will have. To change it, stop all nodes.</param>
+    /// <exception cref="ConfigurationException">The class or the name is added twice.</exception>
+    public ActorsBuilder AddEntity<TEntity>(string name, ShardOptions? options = null, int shards = 50) where TEntity : ActorBase
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        ArgumentOutOfRangeException.ThrowIfLessThan(shards, 1);
+        if (_entities.ContainsValue(name) || !_entities.TryAdd(typeof(TEntity), name))
+            throw new ConfigurationException($"the entity '{name}' appears twice: give each entity its own class and its own name");
+        Features.Add((akka, services) => EntityRegion.Add<TEntity>(akka, services, name, options ?? new ShardOptions(), shards));
+        return AddNamedTypes(typeof(TEntity).Assembly);
+    }
+
+    /// <summary>Runs a projection once in the cluster. The services get the typed group of a state machine.</summary>
+    /// <typeparam name="TProjection">Its constructor may ask for services.</typeparam>
+    /// <param name="name">The name of the projection, and of the group of a state machine.</param>
+    /// <param name="source">Null for all events.</param>
+    /// <param name="settings">Null for the defaults.</param>
+    public ActorsBuilder AddProjection<TProjection>(string name, Source? source = null, ProjectionSettings? settings = null)
+        where TProjection : class, IProjection
+    {
+        Features.Add((akka, _) => akka.WithProjection<TProjection>(name, source ?? Source.All, settings));
+        return AddNamedTypes(typeof(TProjection).Assembly);
+    }
+
+    /// <summary>Replicates a state machine. For a typed one, the services then have <see cref="TypedGroup{TCommand, TReply}"/>.</summary>
+    /// <typeparam name="TMachine">Its constructor may ask for services.</typeparam>
+    /// <param name="name">The name of the group.</param>
+    /// <param name="with">Changes the group's settings.</param>
+    public ActorsBuilder AddGroup<TMachine>(string name, Func<GroupSettings, GroupSettings>? with = null)
+        where TMachine : class, IStateMachine
+    {
+        NodeSteps.Add((node, services) => HostedMachines<TMachine>.Instance.AddGroup(node, services, name, with));
+        return this;
+    }
+
+    /// <summary>Spreads a state machine over many groups. The services then have <see cref="TypedKeyspace{TCommand, TReply}"/>.</summary>
+    /// <typeparam name="TMachine">Its constructor may ask for services.</typeparam>
+    /// <param name="name">The name of the keyspace.</param>
+    /// <param name="with">Changes the keyspace's settings.</param>
+    public ActorsBuilder AddKeyspace<TMachine>(string name, Func<KeyspaceSettings, KeyspaceSettings>? with = null)
+        where TMachine : class, IStateMachine
+    {
+        NodeSteps.Add((node, services) => HostedMachines<TMachine>.Instance.AddKeyspace(node, services, name, with));
+        return this;
+    }
+
+    /// <summary>Lets a handler carry out the effects of a group, keyspace or projection. Client nodes leave it out.</summary>
+    /// <inheritdoc cref="EffectHosting.WithEffectHandler" path="/typeparam"/>
+    /// <param name="name">The name of the group, keyspace or projection.</param>
+    /// <param name="settings">Null for the defaults.</param>
+    public ActorsBuilder AddEffectHandler<THandler>(string name, EffectSettings? settings = null) where THandler : class
+    {
+        EffectHandlers.Add(akka => akka.WithEffectHandler<THandler>(name, settings));
+        return this;
+    }
+
+    /// <summary>Looks for types with a <see cref="NameAttribute"/> in a further assembly, such as that of a plugin.</summary>
+    /// <remarks>The calling assembly, those of entities and projections, and the assemblies that these refer to need no call.</remarks>
+    public ActorsBuilder AddNamedTypes(Assembly assembly)
+    {
+        ArgumentNullException.ThrowIfNull(assembly);
+        Assemblies.Add(assembly);
+        return this;
+    }
+
+    /// <summary>Changes how the types with a <see cref="NameAttribute"/> are written. They are strict by default.</summary>
+    public ActorsBuilder ConfigureNamedTypes(Action<NamedTypeOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        configure(Names);
+        return this;
+    }
+
+    /// <summary>Changes the node's options after the settings were read, for example to add a broadcast group.</summary>
+    public ActorsBuilder ConfigureNode(Action<ReplicationOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        NodeSteps.Add((node, _) => configure(node));
+        return this;
+    }
+
+    /// <summary>Changes the settings of the journal's groups.</summary>
+    public ActorsBuilder ConfigureJournal(Func<GroupSettings, GroupSettings> with)
+    {
+        ArgumentNullException.ThrowIfNull(with);
+        var earlier = Journal;
+        Journal = earlier is null ? with : group => with(earlier(group));
+        return this;
+    }
+
+    /// <summary>Makes calls of Akka.Hosting: for HOCON, serializers, singletons and other actors. Those start after the entities.</summary>
+    public ActorsBuilder ConfigureAkka(Action<AkkaConfigurationBuilder> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        return ConfigureAkka((akka, _) => configure(akka));
+    }
+
+    /// <inheritdoc cref="ConfigureAkka(Action{AkkaConfigurationBuilder})"/>
+    public ActorsBuilder ConfigureAkka(Action<AkkaConfigurationBuilder, IServiceProvider> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        AkkaSteps.Add(configure);
+        return this;
+    }
+}

@@ -1,0 +1,72 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Actors.Hosting;
+using Akka.Configuration;
+using Akka.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+
+namespace Actors;
+
+/// <summary>Makes an application a node. The section <c>Actors</c> of its settings decides which kind.</summary>
+/// <remarks>
+/// With <c>Node</c>, it is a node with a disk. With <c>Seeds</c> alone, it is a client node. With neither, it is a development node,
+/// and the start fails outside the environment <c>Development</c>.
+/// </remarks>
+public static class ActorsHosting
+{
+    /// <summary>Adds an actor system with a replicated journal, for a new application.</summary>
+    /// <example><code>builder.AddActors("shop", shop => shop.AddEntity&lt;Cart&gt;("carts"));</code></example>
+    /// <param name="builder">The builder of a web application, or of a worker.</param>
+    /// <param name="name">The name of the actor system. All nodes need the same one.</param>
+    /// <param name="configure">Declares the entities, projections and groups.</param>
+    /// <exception cref="ConfigurationException">
+    /// The application has an actor system already. Wrong settings fail the host's start.
+    /// </exception>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static TBuilder AddActors<TBuilder>(this TBuilder builder, string name, Action<ActorsBuilder>? configure = null)
+        where TBuilder : IHostApplicationBuilder
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        if (builder.Services.Any(service => service.ServiceType == typeof(AkkaConfigurationBuilder)))
+            throw new ConfigurationException("AddActors adds a second actor system: beside AddAkka, call AddReplication(configuration)");
+        var declared = new ActorsBuilder(isNewApplication: true).AddNamedTypes(Assembly.GetCallingAssembly());
+        Add(builder.Services.AddAkka(name, _ => { }), builder.Configuration, declared, configure).AddHealthChecks();
+        return builder;
+    }
+
+    /// <summary>
+    /// Adds a node and its journal to an application that calls <c>AddAkka</c>, before or after this call. The application keeps its way
+    /// of joining, its serializers, its downing, its loggers and the store of its sharding.
+    /// </summary>
+    /// <param name="services">The services of the host.</param>
+    /// <param name="configuration">The application's settings.</param>
+    /// <param name="configure">Declares groups, projections and entities, and turns on what <see cref="AddActors"/> has by default.</param>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static IServiceCollection AddReplication(
+        this IServiceCollection services, IConfiguration configuration, Action<ActorsBuilder>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(configuration);
+        var declared = new ActorsBuilder(isNewApplication: false).AddNamedTypes(Assembly.GetCallingAssembly());
+        return Add(services, configuration, declared, configure);
+    }
+
+    private static IServiceCollection Add(
+        IServiceCollection services, IConfiguration configuration, ActorsBuilder declared, Action<ActorsBuilder>? configure)
+    {
+        if (services.Any(service => service.ServiceType == typeof(ActorsBuilder)))
+            throw new ConfigurationException("the application is made a node twice: keep one call of AddActors or AddReplication");
+        configure?.Invoke(declared);
+        AkkaCompletion.AddTo(services.AddSingleton(declared).AddSingleton(typeof(Entities<>)));
+        if (declared.FailureStatuses)
+            FailureStatuses.AddTo(services);
+        if (declared.HealthPath is { } path)
+            HealthRoute.AddTo(services, path);
+        var plan = new AkkaCompletion.Plan((akka, provider) => new ApplicationPlan(declared, akka, provider).Complete(configuration));
+        return services.Replace(ServiceDescriptor.Singleton(plan));
+    }
+}

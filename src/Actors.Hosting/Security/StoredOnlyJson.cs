@@ -1,0 +1,30 @@
+using System.Runtime.Serialization;
+using Akka.Actor;
+using Akka.Actor.Internal;
+using Akka.Configuration;
+using Akka.Serialization;
+
+namespace Actors.Hosting;
+
+/// <summary>Akka's JSON serializer for stored data. It refuses to write or read a message between processes.</summary>
+/// <remarks>
+/// A serializer does not learn where its bytes come from. But Akka converts all messages in the actors of Akka.Remote, and those that
+/// travel in chunks in the actors of Akka.Delivery. The plugins of Akka.Persistence may read on any thread.
+/// </remarks>
+internal sealed class StoredOnlyJson(ExtendedActorSystem system, Config settings) : NewtonSoftJsonSerializer(system, settings)
+{
+    public override int Identifier => 1;
+
+    private static bool IsMessage =>
+        InternalCurrentActorCellKeeper.Current?.Props.Type.Namespace is "Akka.Remote" or "Akka.Delivery.Internal";
+
+    /// <summary>The reason why a type without a serializer of its own is not sent.</summary>
+    public static string Unnamed(Type type) => $"{type} has no declared name: give it [Name(\"a-name\")], or put it into a record with one";
+
+    public override byte[] ToBinary(object obj) =>
+        IsMessage ? throw new SerializationException(Unnamed(obj.GetType())) : base.ToBinary(obj);
+
+    public override object FromBinary(byte[] bytes, Type type) => IsMessage
+        ? throw new SerializationException($"a message of {bytes.Length} bytes in JSON with type names is refused: give its type a [Name]")
+        : base.FromBinary(bytes, type);
+}

@@ -102,6 +102,7 @@ internal static class UpCommand
         {
             await cluster.ActAsRequestedAsync(StopLimit);
             var (status, edges) = (await cluster.StatusAsync(), await cluster.EdgesAsync());
+            var isRestoring = cluster.Restores && start.Missing is not null;
             if (start.Missing is not null)
             {
                 var unhealthy = ClusterView.IsReady(status) ? await cluster.UnhealthyAsync() : null;
@@ -110,7 +111,9 @@ internal static class UpCommand
             }
 
             // During a restore, each row would tell the user to run it again.
-            var shown = cluster.Restores && start.Missing is not null ? null : status;
+            var shown = isRestoring && start.Missing is not null ? null : status;
+            if (isRestoring && start.Missing is null)
+                shown = await cluster.StatusAsync() ?? status;      // the restore may have ended after the first reading
             show(ClusterView.RowsOf(shown, [.. cluster.Processes.Select(process => process.State)]), start.Missing, edges);
             var interval = (start.Missing is null ? RunningInterval : StartingInterval) + ((status?.Groups.Count ?? 0) * IntervalPerGroup);
             await Task.Delay(interval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

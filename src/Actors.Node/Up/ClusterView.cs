@@ -129,10 +129,11 @@ internal sealed class ClusterView(TextWriter output, string page, Func<string, s
             output.WriteLine(_shown[subject] = line);
     }
 
-    // The commands use the group "default" unless they name another one.
+    // The commands use the group "default" unless they name another one. A role may have a condition after a colon.
     private static (string Of, string Primary) First(IReadOnlyList<string[]> rows)
     {
-        if (rows.Where(row => Roles.Leads(row[Role])).MinBy(row => row[0] == ClientCommand.DefaultGroup ? 0 : 1) is { } group)
+        var leaders = rows.Where(row => Roles.Leads(row[Role].Split(':')[0]));
+        if (leaders.MinBy(row => row[0] == ClientCommand.DefaultGroup ? 0 : 1) is { } group)
             return (group[0] == ClientCommand.DefaultGroup ? "" : $" --group {group[0]}", group[1]);
         var keyspace = rows.First(row => row[Role].StartsWith(ShardsOfNode.Leads, StringComparison.Ordinal));
         return ($" --keyspace {keyspace[0]}", keyspace[1]);

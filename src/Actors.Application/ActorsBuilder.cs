@@ -15,8 +15,6 @@ namespace Actors;
 /// <remarks>Unless a switch says otherwise, it is on after <c>AddActors</c>, and off after <c>AddReplication</c>.</remarks>
 public sealed class ActorsBuilder
 {
-    private readonly Dictionary<Type, string> _entities = [];
-
     internal ActorsBuilder(bool isNewApplication)
     {
         IsNewApplication = isNewApplication;
@@ -47,7 +45,8 @@ public sealed class ActorsBuilder
 
     internal bool IsNewApplication { get; }
 
-    internal IReadOnlyCollection<string> EntityNames => _entities.Values;
+    /// <summary>The names of the entities, by their classes.</summary>
+    internal Dictionary<Type, string> Entities { get; } = [];
 
     internal Func<GroupSettings, GroupSettings>? Journal { get; private set; }
 
@@ -65,7 +64,7 @@ public sealed class ActorsBuilder
     internal List<Action<AkkaConfigurationBuilder>> EffectHandlers { get; } = [];
 
     /// <summary>Spreads actors with <c>Cluster.Sharding</c>. The services then have <see cref="Entities{TEntity}"/>.</summary>
-    /// <typeparam name="TEntity">Its constructor gets the id as a <see cref="string"/>, and all else from the services.</typeparam>
+    /// <typeparam name="TEntity">Its constructor gets the id as a <see cref="string"/>, and all else from a scope of its own.</typeparam>
     /// <param name="name">The name of the shard region.</param>
     /// <param name="options">Akka's options, such as <c>RememberEntities</c>.</param>
     /// <param name="shards">About ten for each node that the cluster will have. To change it, stop all nodes.</param>
@@ -74,7 +73,7 @@ public sealed class ActorsBuilder
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentOutOfRangeException.ThrowIfLessThan(shards, 1);
-        if (_entities.ContainsValue(name) || !_entities.TryAdd(typeof(TEntity), name))
+        if (Entities.ContainsValue(name) || !Entities.TryAdd(typeof(TEntity), name))
             throw new ConfigurationException($"the entity '{name}' appears twice: give each entity its own class and its own name");
         Features.Add((akka, services) => EntityRegion.Add<TEntity>(akka, services, name, options ?? new ShardOptions(), shards));
         return AddNamedTypes(typeof(TEntity).Assembly);

@@ -62,6 +62,7 @@ public static class ActorsHosting
             throw new ConfigurationException("the application is made a node twice: keep one call of AddActors or AddReplication");
         configure?.Invoke(declared);
         AkkaCompletion.AddTo(services.AddSingleton(declared).AddSingleton(typeof(Entities<>)));
+        services.AddHostedService(provider => new EntityRequests(services, provider));
         if (declared.FailureStatuses)
             FailureStatuses.AddTo(services);
         if (declared.HealthPath is { } path)

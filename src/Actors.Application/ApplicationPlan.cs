@@ -50,7 +50,7 @@ internal sealed class ApplicationPlan(ActorsBuilder declared, AkkaConfigurationB
             throw new ConfigurationException("ConfigureJournal cannot act beside WithReplicatedPersistence: keep one of them");
         if (choice.HasCluster)
             AddMembership(kind);
-        else if (declared.EntityNames.FirstOrDefault() is { } entity)
+        else if (declared.Entities.Values.FirstOrDefault() is { } entity)
             throw new ConfigurationException($"actors.address is missing: the entity '{entity}' needs an Akka cluster, and so an address");
 
         declared.Features.ForEach(add => add(akka, services));

@@ -15,7 +15,8 @@ internal sealed record KeyedGroup(string Name, Func<IValueCodec>? Codec = null)
     /// <param name="method">The method of the options that adds such a key.</param>
     public static KeyedGroup Of<TKey>(ActorSystem system, string method) => IHostedNode.Of(system).GroupKeys.GetValueOrDefault(typeof(TKey))
         ?? throw new ConfigurationException(
-            $"there is no {TextOf(typeof(TKey))}: call options.{method}<YourMachine, {ArgumentsOf(typeof(TKey))}>(name)");
+            $"there is no {TextOf(typeof(TKey))}: call {method}<YourMachine>(name) in AddActors or AddReplication, "
+            + $"or options.{method}<YourMachine, {ArgumentsOf(typeof(TKey))}>(name)");
 
     /// <summary>The projection that a request for a typed group means. Null for the group of the options.</summary>
     /// <param name="name">The key of a keyed service, or null.</param>

@@ -160,7 +160,8 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
     /// <summary>Called when all features have added their groups and projections. From then on, the node reports what it lacks.</summary>
     public void EndStart(ActorSystem system)
     {
-        DowningAdvice.Log((ExtendedActorSystem)system, Settings with { Groups = [.. Settings.Groups, .. _featureGroups] });
+        if (!system.Settings.Setup.Get<ReplicationSetup>().Value.IsAlone)
+            DowningAdvice.Log((ExtendedActorSystem)system, Settings with { Groups = [.. Settings.Groups, .. _featureGroups] });
         Node.Root?.Absences.Start(Node.Jobs);
         Projections?.Start(Node.Jobs);
     }

@@ -21,7 +21,6 @@ public sealed partial class ReplicationOptions
     private readonly List<(string Name, Func<BroadcastSettings, BroadcastSettings> With)> _broadcastGroups = [];
     private readonly List<(string Name, Func<IStateMachine> Make, Func<GroupSettings, GroupSettings> With)> _groups = [];
     private readonly List<(string Name, Func<IStateMachine> Make, Func<KeyspaceSettings, KeyspaceSettings> With)> _keyspaces = [];
-    private bool _isFromHocon;
 
     /// <summary>The cluster's name. Nodes of different clusters refuse each other. 1 to 64 characters from a-z, 0-9 and '-', beginning with a letter or digit.</summary>
     public string Cluster { get; set; } = "";
@@ -155,7 +154,7 @@ public sealed partial class ReplicationOptions
         ArgumentNullException.ThrowIfNull(config);
         stateMachines ??= ImmutableDictionary<string, Func<IStateMachine>>.Empty;
         var options = ActorsBlock.Read(config, stateMachines);
-        (options.HasOwnTls, options.StateMachines, options._isFromHocon) = (Listening.HasTls(config), stateMachines.ToDictionary(), true);
+        (options.HasOwnTls, options.StateMachines, options.NeedsGroup) = (Listening.HasTls(config), stateMachines.ToDictionary(), true);
         return options;
     }
 
@@ -195,6 +194,9 @@ public sealed partial class ReplicationOptions
 
     /// <summary>The region, zone and tags of this node, as roles in the Akka cluster.</summary>
     internal IReadOnlyList<string> Roles { get; set; } = [];
+
+    /// <summary>True when a fixed list of nodes without any group is a mistake, because nothing will add one.</summary>
+    internal bool NeedsGroup { get; set; }
 
     /// <summary>True when the application has switched on TLS for Akka.Remote itself.</summary>
     internal bool HasOwnTls { get; set; }
@@ -306,7 +308,7 @@ public sealed partial class ReplicationOptions
         if (CallTimeout < WatchdogTick.Interval)
             throw new ConfigurationException("actors.call-timeout must be at least 1 s");
         RequireMemory();
-        if (_isFromHocon && !IsOpen && _groups.Count + _broadcastGroups.Count + _keyspaces.Count == 0)
+        if (NeedsGroup && !IsOpen && _groups.Count + _broadcastGroups.Count + _keyspaces.Count == 0)
             throw new ConfigurationException("actors.groups is missing: it names at least one group, such as default { }");
         var groups = Groups(DefaultMembers);
         var keyspaces = Keyspaces(groups);

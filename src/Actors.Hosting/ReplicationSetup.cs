@@ -31,8 +31,8 @@ internal sealed class ReplicationSetup(NodeSettings settings, Func<ActorSystem, 
     /// <summary>Released when Akka.Remote listens on the port. Null when Akka.Remote listens on another address than the settings name.</summary>
     public HeldPort? Port { get; private init; }
 
-    /// <summary>True when the store is chosen only after the system has started, as on a development node.</summary>
-    public bool OpensLate { get; private init; } = true;
+    /// <summary>True for a development node. Its store is chosen only after the system has started.</summary>
+    public bool IsAlone { get; private init; } = true;
 
     /// <summary>Takes the port and then the data folder. The port comes first, so that a second process of this node does not touch the data folder.</summary>
     /// <exception cref="ConfigurationException">The port is in use.</exception>
@@ -44,7 +44,7 @@ internal sealed class ReplicationSetup(NodeSettings settings, Func<ActorSystem, 
         try
         {
             var opened = NodeStore.Open(settings);
-            return new ReplicationSetup(settings, _ => opened) { Port = port, OpensLate = false, _unclaimed = opened.Store };
+            return new ReplicationSetup(settings, _ => opened) { Port = port, IsAlone = false, _unclaimed = opened.Store };
         }
         catch
         {

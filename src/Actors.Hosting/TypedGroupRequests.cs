@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Reflection;
 using Actors.Typed;
 using Akka.Actor;
@@ -12,17 +11,13 @@ namespace Actors.Hosting;
 /// <remarks>The container would notice that only at the first request, when the release is rolled out.</remarks>
 internal sealed class TypedGroupRequests(IServiceCollection registered, IServiceProvider services) : IHostedLifecycleService
 {
-    // This package does not depend on ASP.NET Core, so it finds the endpoints by reflection.
-    private const string EndpointSource = "Microsoft.AspNetCore.Routing.EndpointDataSource";
-
     // The web server has built its endpoints only now.
     public Task StartedAsync(CancellationToken cancellationToken)
     {
         var system = services.GetService<ActorSystem>();
         if (system is null || FeatureGroup.AllOf(system).Count == 0)
             return Task.CompletedTask;
-        var constructors = registered.SelectMany(service => ImplementationOf(service)?.GetConstructors() ?? []);
-        foreach (var parameter in Handlers().Concat(constructors).SelectMany(method => method.GetParameters()).Where(IsOurs))
+        foreach (var parameter in new ServiceRequests(registered, services).Parameters.Where(IsOurs))
             Check(system, parameter);
         return Task.CompletedTask;
     }
@@ -48,33 +43,13 @@ internal sealed class TypedGroupRequests(IServiceCollection registered, IService
         }
         catch (ConfigurationException e)
         {
-            var owner = parameter.Member.DeclaringType?.FullName?.Split("+<")[0];       // without the class of a lambda
-            throw new ConfigurationException($"parameter '{parameter.Name}' in {owner}: {e.Message}");
+            throw new ConfigurationException($"{ServiceRequests.TextOf(parameter)}: {e.Message}");
         }
     }
-
-    private static Type? ImplementationOf(ServiceDescriptor service) =>
-        service.IsKeyedService ? service.KeyedImplementationType : service.ImplementationType;
-
-    private static object? PropertyOf(object? owner, string name) => owner?.GetType().GetProperty(name)?.GetValue(owner);
-
-    private static IEnumerable<object> ItemsOf(object? owner, string name) =>
-        (PropertyOf(owner, name) as IEnumerable)?.Cast<object>() ?? [];
 
     // An application may register a typed group itself.
     private bool IsOurs(ParameterInfo parameter) =>
         parameter.ParameterType is { IsGenericType: true, ContainsGenericParameters: false } type
         && type.GetGenericTypeDefinition() == typeof(TypedGroup<,>)
         && registered.All(service => service.ServiceType != type);
-
-    /// <summary>The handlers of minimal APIs, and the actions and constructors of controllers.</summary>
-    private List<MethodBase> Handlers()
-    {
-        if (registered.FirstOrDefault(service => service.ServiceType.FullName == EndpointSource) is not { } source)
-            return [];
-        var endpoints = ItemsOf(services.GetService(source.ServiceType), "Endpoints");
-        var metadata = endpoints.SelectMany(endpoint => ItemsOf(endpoint, "Metadata")).ToList();
-        var actions = metadata.Select(item => PropertyOf(item, "MethodInfo")).OfType<MethodInfo>().ToList();
-        return [.. metadata.OfType<MethodInfo>(), .. actions, .. actions.SelectMany(action => action.ReflectedType!.GetConstructors())];
-    }
 }

@@ -11,6 +11,7 @@ public sealed class PublicApiTests
     public void The_public_types_of_a_package_are_the_approved_ones(string package)
     {
         var api = Assembly.Load(package).GeneratePublicApi(new ApiGeneratorOptions { IncludeAssemblyAttributes = false });
-        Approved.Require(package, api.ReplaceLineEndings("\n").TrimEnd().Split('\n'), "Programs that were written against a release must still compile and run.");
+        var lines = api.ReplaceLineEndings("\n").TrimEnd().Split('\n');
+        Approved.Require(package, lines, "Programs that were written against a release must still compile and run.");
     }
 }

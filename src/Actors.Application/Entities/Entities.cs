@@ -1,5 +1,8 @@
+using System.Text;
+using Actors.Persistence;
+using Actors.Replication;
+using Actors.Replication.Operations;
 using Akka.Actor;
-using Akka.Hosting;
 
 namespace Actors;
 
@@ -8,23 +11,27 @@ namespace Actors;
 /// <param name="system">The application's actor system.</param>
 public sealed class Entities<TEntity>(ActorSystem system) where TEntity : ActorBase
 {
-    private readonly MessageCheck _check = new(system);
+    /// <summary>The other half of a persistence id is left for what the entity adds.</summary>
+    private const int MaxIdBytes = JournalClient.MaxIdBytes / 2;
+
+    private readonly RegionClient _client = RegionClient.Of<TEntity>(system);
 
     /// <summary>The shard region, for Akka's own messages such as <c>GetShardRegionState</c>.</summary>
-    /// <exception cref="InvalidOperationException">The application has no such entity, or Akka has not started yet.</exception>
-    public IActorRef Region => field ??= ActorRegistry.For(system).TryGet<TEntity>(out var region)
-        ? region
-        : throw new InvalidOperationException(
-            $"{typeof(TEntity).Name} has no shard region: add it with AddEntity, and let Akka start first");
+    /// <exception cref="InvalidOperationException">Akka has not started yet.</exception>
+    public IActorRef Region => _client.Region;
 
     /// <summary>The entity with an id. Its first message starts it.</summary>
     /// <exception cref="ArgumentException">The id is empty.</exception>
+    /// <exception cref="OperationFailedException">The id has more than 512 bytes.</exception>
     public EntityRef this[string id]
     {
         get
         {
-            ArgumentException.ThrowIfNullOrEmpty(id);
-            return new EntityRef(id, Region, _check, system.Settings.AskTimeout);
+            if (string.IsNullOrEmpty(id))
+                throw new ArgumentException($"the id of a {typeof(TEntity).Name} needs at least one character", nameof(id));
+            return Encoding.UTF8.GetByteCount(id) <= MaxIdBytes
+                ? new EntityRef(id, _client)
+                : throw new OperationFailedException(Outcome.TooLarge, $"the id of a {typeof(TEntity).Name} may have {MaxIdBytes} bytes");
         }
     }
 }

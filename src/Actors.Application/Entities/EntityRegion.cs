@@ -4,6 +4,7 @@ using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors;
 
@@ -25,6 +26,37 @@ internal static class EntityRegion
 
         // Sharding itself takes the id out of an envelope.
         var extractor = HashCodeMessageExtractor.Create(shards, _ => null);
-        akka.WithShardRegion<TEntity>(name, (_, _, resolver) => id => resolver.Props<TEntity>(takesId ? [id] : []), extractor, options);
+        akka.WithShardRegion<TEntity>(name, id => Props.CreateBy(new Producer<TEntity>(services, takesId ? [id] : [])), extractor, options);
+    }
+
+    /// <summary>Creates one entity, again after each restart. Each instance has a scope of the services, which ends with it.</summary>
+    private sealed class Producer<TEntity>(IServiceProvider services, object[] arguments) : IIndirectActorProducer where TEntity : ActorBase
+    {
+        private AsyncServiceScope? _scope;
+
+        public Type ActorType => typeof(TEntity);
+
+        public ActorBase Produce()
+        {
+            EndScope();
+            _scope = services.CreateAsyncScope();
+            try
+            {
+                return ActivatorUtilities.CreateInstance<TEntity>(_scope.Value.ServiceProvider, arguments);
+            }
+            catch
+            {
+                EndScope();
+                throw;
+            }
+        }
+
+        public void Release(ActorBase actor) => EndScope();
+
+        private void EndScope()
+        {
+            _ = _scope?.DisposeAsync().AsTask();
+            _scope = null;
+        }
     }
 }

@@ -11,7 +11,14 @@ namespace Actors;
 /// <remarks>Otherwise the mistake would show only in production, as a timeout.</remarks>
 internal sealed class MessageCheck(ActorSystem system)
 {
+    private const string FrameSize = "akka.remote.dot-netty.tcp.maximum-frame-size";
+
+    /// <summary>About what Akka.Remote adds to a message, with the paths of its sender and its recipient.</summary>
+    private const int EnvelopeBytes = 1_000;
+
     private readonly bool _writesValues = system.Settings.Setup.Get<OnSingleNode>().HasValue;
+
+    private long? FrameBytes => field ??= system.Settings.Config.GetByteSize(FrameSize);
 
     /// <exception cref="SerializationException">Another node could not get the message.</exception>
     public T Pass<T>(T message)
@@ -22,8 +29,8 @@ internal sealed class MessageCheck(ActorSystem system)
         if (serializer is StoredOnlyJson)
             throw new SerializationException(StoredOnlyJson.Unnamed(message.GetType()));
         _ = Serialization.ManifestFor(serializer, message);     // a class may derive from one with a name
-        if (_writesValues)
-            _ = system.Serialization.Serialize(message);
+        if (_writesValues && system.Serialization.Serialize(message).Length is var bytes && bytes > FrameBytes - EnvelopeBytes)
+            throw new SerializationException($"{message.GetType().Name} has {bytes} bytes: make it smaller, or raise {FrameSize}");
         return message;
     }
 
@@ -31,16 +38,30 @@ internal sealed class MessageCheck(ActorSystem system)
     /// <exception cref="ConfigurationException">One of them has no serializer.</exception>
     public void RequireNames(IEnumerable<Type> types)
     {
-        var messages = from type in types
-                       from contract in type.GetInterfaces()
-                       where contract.IsGenericType && contract.GetGenericTypeDefinition() == typeof(IRequest<>)
-                       from message in (Type[])[type, contract.GenericTypeArguments[0]]
-                       where message is { IsAbstract: false, ContainsGenericParameters: false } && message != typeof(object)
-                       select Nullable.GetUnderlyingType(message) ?? message;
-        if (messages.FirstOrDefault(message => system.Serialization.FindSerializerForType(message) is StoredOnlyJson) is { } unnamed)
-            throw new ConfigurationException(StoredOnlyJson.Unnamed(unnamed));
+        List<string> faults =
+        [
+            .. from request in types
+               from contract in request.GetInterfaces()
+               where contract.IsGenericType && contract.GetGenericTypeDefinition() == typeof(IRequest<>)
+               from fault in FaultsOf(request, contract.GenericTypeArguments[0])
+               select fault,
+        ];
+        if (faults.Count > 0)
+            throw new ConfigurationException(string.Join("; ", faults));
     }
 
-    /// <summary>A single node sends nothing. So the check also writes each message, to find a value that would lose data.</summary>
+    private IEnumerable<string> FaultsOf(Type request, Type reply)
+    {
+        if (IsUnnamed(request))
+            yield return $"the request {request} has no declared name: give it [Name(\"a-name\")]";
+        if (IsUnnamed(Nullable.GetUnderlyingType(reply) ?? reply))
+            yield return $"the reply of {request}, {KeyedGroup.TextOf(reply)}, has no declared name: answer with a record with a [Name]";
+    }
+
+    private bool IsUnnamed(Type type) =>
+        type is { IsAbstract: false, ContainsGenericParameters: false } && type != typeof(object)
+        && system.Serialization.FindSerializerForType(type) is StoredOnlyJson;
+
+    /// <summary>A single node sends nothing. So the check also writes each message, to find one that is lossy or too large.</summary>
     internal sealed class OnSingleNode : Setup;
 }

@@ -29,12 +29,14 @@ internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<F
         if (StatusOf(exception) is not { } status)
             return false;
         log.LogWarning("a request gets the status {Status}: {Reason}", status, exception.Message);
-        await AnswerAsync(httpContext, status).ConfigureAwait(false);
+        await AnswerAsync(httpContext, status, detail: null).ConfigureAwait(false);
         return true;
     }
 
     public Task HandleExceptionAsync(ErrorContext errorContext, Func<ErrorContext, Task> next) =>
-        StatusOf(errorContext.Exception) is { } status ? AnswerAsync(errorContext.HttpContext, status) : next(errorContext);
+        StatusOf(errorContext.Exception) is { } status
+            ? AnswerAsync(errorContext.HttpContext, status, errorContext.Exception.Message)
+            : next(errorContext);
 
     private static int? StatusOf(Exception failure) => failure switch
     {
@@ -44,10 +46,10 @@ internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<F
         _ => null,
     };
 
-    // The text of the exception may have data of the application, so the answer leaves it out.
-    private async Task AnswerAsync(HttpContext context, int status)
+    // The text of the exception may have data of the application, so only a developer gets it.
+    private async Task AnswerAsync(HttpContext context, int status, string? detail)
     {
         context.Response.StatusCode = status;
-        await problems.TryWriteAsync(new ProblemDetailsContext { HttpContext = context }).ConfigureAwait(false);
+        await problems.TryWriteAsync(new() { HttpContext = context, ProblemDetails = { Detail = detail } }).ConfigureAwait(false);
     }
 }

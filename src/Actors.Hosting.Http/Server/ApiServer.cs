@@ -32,7 +32,11 @@ internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions o
         var isSecured = settings.Tls is not null && (node.Token.Length > 0 || File.Exists(node.Access.TokensIn(node.TlsFolder)));
         Listening.RequireAllowed("the host of WithReplicationApi", address.Host, address.Host, isSecured || settings.Insecure);
         if (!address.CanListen(out var error))
-            throw new ConfigurationException($"WithReplicationApi cannot listen on {address}: {error}");
+        {
+            throw new ConfigurationException(port is null
+                ? $"the dashboard cannot listen on {address}: {error}; set Actors:Http:Port (actors.http.port) to a free port"
+                : $"WithReplicationApi cannot listen on {address}: {error}");
+        }
 
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.SetMinimumLevel(LogLevel.Trace).AddFilter("Microsoft", LogLevel.Warning)

@@ -15,7 +15,9 @@ internal enum NodeKind { Node, Client, Development, Test }
 /// <param name="configure">Adds the groups, which are the same for each kind.</param>
 internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider services, Action<ReplicationOptions> configure)
 {
-    private const string Advice = "set Node, Seeds and the other settings of a node in the section Actors";
+    private const string Advice = "give the section Actors the settings of a node, or those of a client node";
+    private const string AkkasDowning =
+        "akka.cluster.downing-provider-class = \"Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster\"";
 
     private static readonly string[] SignsOfCluster = ["node", "nodes", "seeds", "initial-nodes", "address"];
     private static readonly string[] Declarations = ["groups", "keyspaces", "broadcast"];
@@ -42,6 +44,8 @@ internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider
         if (!SignsOfCluster.Any(name => Config.HasPath($"actors.{name}")))
         {
             DevelopmentNode.RequireDevelopment(services, Advice);
+            if (HasCluster)
+                akka.AddHocon(AkkasDowning, HoconAddMode.Append);       // other members may join, and die
             AddSingleNode(Config.WithFallback(development));
             return NodeKind.Development;
         }
@@ -49,6 +53,7 @@ internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider
         if (HasCluster)
             akka.WithClustering();      // after it, a node adds its role
         var options = ReplicationOptions.ReadUnchecked(Config, stateMachines: null);
+        options.NeedsGroup = false;     // the journal follows
         configure(options);
         return options.IsClientNode ? AddClient(options) : AddNode(options);
     }
@@ -84,7 +89,7 @@ internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider
     // A test takes no other settings, so that it never gets the backups or the certificates of production.
     private NodeKind AddTestNode(InMemoryNode test)
     {
-        if (HasNode && !akka.Setups.OfType<ReplicationSetup>().Any(node => node.OpensLate))
+        if (HasNode && !akka.Setups.OfType<ReplicationSetup>().Any(node => node.IsAlone))
             throw new ConfigurationException("AddTestNode replaces no WithReplicatedNode or WithReplication: leave that call out in tests");
         akka.AddHocon(test.Hocon, HoconAddMode.Prepend);
         var declared = Declarations.Where(name => Config.HasPath($"actors.{name}"))

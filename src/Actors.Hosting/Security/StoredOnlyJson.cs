@@ -25,6 +25,7 @@ internal sealed class StoredOnlyJson(ExtendedActorSystem system, Config settings
         IsMessage ? throw new SerializationException(Unnamed(obj.GetType())) : base.ToBinary(obj);
 
     public override object FromBinary(byte[] bytes, Type type) => IsMessage
-        ? throw new SerializationException($"a message of {bytes.Length} bytes in JSON with type names is refused: give its type a [Name]")
+        ? throw new SerializationException(
+            $"a message of {bytes.Length} bytes in JSON with type names is refused: its type needs a [Name], and its sender AddReplication")
         : base.FromBinary(bytes, type);
 }

@@ -46,7 +46,8 @@ public sealed class ConnectionTests
             "no group or keyspace 'stock' with the state machine key-value is known on n1. It knows: default",
             Assert.Throws<KeyNotFoundException>(() => nodes[1].KeyValue("stock")).Message);
         Assert.Equal(
-            "there is no TypedGroup<Receive, Int32>: call options.AddGroup<YourMachine, Receive, Int32>(name)",
+            "there is no TypedGroup<Receive, Int32>: call AddGroup<YourMachine>(name) in AddActors or AddReplication, "
+            + "or options.AddGroup<YourMachine, Receive, Int32>(name)",
             Assert.Throws<ConfigurationException>(() => nodes.Service<TypedGroup<Stock.Receive, int>>(1)).Message);
 
         await using var cluster = await ReplicationClient.ConnectAsync(nodes.AddressOf(1));

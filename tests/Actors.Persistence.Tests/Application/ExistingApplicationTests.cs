@@ -118,6 +118,17 @@ public sealed class ExistingApplicationTests : IDisposable
     }
 
     [Fact]
+    public async Task A_development_node_keeps_the_downing_of_an_application_with_a_cluster()
+    {
+        await using var app = new DiaryApp("Development", [$"Actors:DataDirectory={_folder}", $"Actors:Http:Port={_port}"], builder =>
+            builder.Services.AddReplication(builder.Configuration).AddAkka("diary", akka => akka.WithClustering()));
+
+        await app.StartAsync();
+
+        Assert.IsType<SplitBrainResolverProvider>(app.Cluster.DowningProvider);
+    }
+
+    [Fact]
     public async Task A_released_call_for_a_second_node_is_refused()
     {
         await using var app = AppOf(Node, isFirst: false, akka => akka.WithDevelopmentNode());

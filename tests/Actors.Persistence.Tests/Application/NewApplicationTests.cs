@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Runtime.Serialization;
 using Actors.Hosting;
@@ -5,6 +6,7 @@ using Actors.Membership;
 using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
 using Actors.TestKit;
 using Actors.Typed;
 using Akka.Actor;
@@ -16,6 +18,7 @@ using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.TestHost;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Actors.Persistence.Tests.Application;
@@ -70,6 +73,37 @@ public sealed class NewApplicationTests : IDisposable
         var refusal = await Assert.ThrowsAsync<ConfigurationException>(app.StartAsync);
 
         Assert.Equal("the entity 'diaries': Diary needs a Signature: add one to the services", refusal.Message);
+    }
+
+    [Fact]
+    public async Task A_route_that_asks_for_an_entity_that_is_not_added_fails_the_start()
+    {
+        await using var app = new DiaryApp("Production", [], builder => builder.AddActors("diary").Services.AddTestNode());
+        app.Web.MapGet("/", (Entities<Diary> diaries) => "");
+
+        var refusal = await Assert.ThrowsAsync<ConfigurationException>(app.StartAsync);
+
+        Assert.Equal($"parameter 'diaries' in {typeof(NewApplicationTests)}: call AddEntity<Diary>(name)", refusal.Message);
+        await app.Web.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_request_from_before_the_start_waits_and_each_instance_of_an_entity_has_a_scope_that_ends_with_it()
+    {
+        ConcurrentQueue<Pen> pens = [];
+        await using var app = new DiaryApp("Development", [], builder =>
+            builder.AddActors("diary", all => all.AddEntity<Writer>("writers")).Services.AddTestNode().AddScoped(_ => new Pen(pens)));
+        var writer = app.Get<Entities<Writer>>()["ann"];
+
+        var early = writer.Ask(new Knocks(), DiaryApp.Patience);
+        await app.StartAsync();
+        Assert.Equal(1, await early);
+        writer.Tell("fail");
+        Assert.Equal(2, await writer.AskRepeating(new Knocks(), DiaryApp.Patience));
+        Assert.Equal([true, false], pens.Select(pen => pen.IsDisposed));
+        writer.Tell(PoisonPill.Instance);
+
+        await Eventually.TrueAsync("the second scope ends", () => pens.All(pen => pen.IsDisposed));
     }
 
     [Fact]
@@ -133,8 +167,10 @@ public sealed class NewApplicationTests : IDisposable
         Assert.Contains("has no declared name", (await RefusalAsync(new ReplyUnnamed())).Message);
         Assert.Contains("SubLossy has no declared name", (await RefusalAsync(new SubLossy())).Message);
         Assert.Contains("'lossy' cannot be written", (await RefusalAsync(new Lossy().With(1))).Message);
+        Assert.Contains(
+            "maximum-frame-size", Assert.Throws<SerializationException>(() => app["ann"].Tell(new string('x', 128_000))).Message);
         var atStart = Assert.Throws<ConfigurationException>(() => new MessageCheck(app.System).RequireNames([typeof(Generic<int>)]));
-        Assert.Contains("has no declared name: give it [Name(", atStart.Message);
+        Assert.Matches("^the request .*Generic.* give it .Name.*; the reply of .*, List<Int32>, has no declared name", atStart.Message);
 
         Task<SerializationException> RefusalAsync(IRequest<object> request) =>
             Assert.ThrowsAsync<SerializationException>(() => app["ann"].Ask(request));
@@ -148,6 +184,7 @@ public sealed class NewApplicationTests : IDisposable
         foreach (var id in (string[])["a/b", "a%2Fb", "$x", "..", " ", "Ann", "ann", "日本 #1?"])
             Assert.Equal([$"{id}!"], await app[id].Ask(new Write(id)));
         Assert.Throws<ArgumentException>(() => app[""]);
+        Assert.Equal(Outcome.TooLarge, Assert.Throws<OperationFailedException>(() => app[new string('ä', 257)]).Outcome);
     }
 
     [Fact]
@@ -198,6 +235,26 @@ public sealed class NewApplicationTests : IDisposable
         return app;
     }
 
+    private sealed class Pen : IDisposable
+    {
+        public Pen(ConcurrentQueue<Pen> all)
+        {
+            all.Enqueue(this);
+            Number = all.Count;
+        }
+
+        public int Number { get; }
+
+        public bool IsDisposed { get; private set; }
+
+        public void Dispose() => IsDisposed = true;
+    }
+
+    private sealed class Writer(Pen pen) : UntypedActor
+    {
+        protected override void OnReceive(object message) => Sender.Tell(message is Knocks ? pen.Number : throw new IOException());
+    }
+
     private sealed class Tagger : IWriteEventAdapter
     {
         public string Manifest(object evt) => "";
@@ -221,5 +278,5 @@ public sealed class NewApplicationTests : IDisposable
 
     private sealed class SubLossy : Lossy;
 
-    private sealed record Generic<T> : IRequest<string>;
+    private sealed record Generic<T> : IRequest<List<T>>;
 }

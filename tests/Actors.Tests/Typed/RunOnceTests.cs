@@ -54,7 +54,7 @@ public sealed class RunOnceTests : DeskStory
         ShouldReport("some followers still run its code: upgrade n3");
         Cluster["n3"].Stop();
         Cluster.Wait(10);
-        ShouldReport("some followers may still run its code: bring back n3");
+        ShouldReport("before you change its logic, bring back n3");
         Deploy(() => new Desk(word => word, level: level), "n3");
         ShouldReport("only the leader runs its code");
 

@@ -15,7 +15,7 @@ public sealed record SwitchProgress(string Name, bool IsDone, IReadOnlyList<Node
     {
         { IsDone: true } => $"{Name}: only the leader runs its code",
         { Outdated.Count: > 0 } => $"{Name}: some followers still run its code: upgrade {string.Join(", ", Outdated)}",
-        { Absent.Count: > 0 } => $"{Name}: some followers may still run its code: bring back {string.Join(", ", Absent)}",
+        { Absent.Count: > 0 } => $"{Name}: before you change its logic, bring back {string.Join(", ", Absent)}",
         _ => $"{Name}: some followers still run its code: wait until each replica has switched",
     };
 

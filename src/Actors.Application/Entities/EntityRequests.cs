@@ -1,0 +1,37 @@
+using Actors.Hosting;
+using Akka.Configuration;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Actors;
+
+/// <summary>Fails the start of a host when a service, an endpoint or an entity asks for entities that nobody has added.</summary>
+internal sealed class EntityRequests(IServiceCollection registered, IServiceProvider services) : IHostedLifecycleService
+{
+    public Task StartedAsync(CancellationToken cancellationToken)
+    {
+        var entities = services.GetRequiredService<ActorsBuilder>().Entities.Keys;
+        var regions = services.GetRequiredService<ActorRegistry>().Select(actor => actor.Key).ToHashSet();
+        var ofEntities = entities.SelectMany(entity => entity.GetConstructors()).SelectMany(constructor => constructor.GetParameters());
+        foreach (var parameter in new ServiceRequests(registered, services).Parameters.Concat(ofEntities))
+        {
+            var isOurs = parameter.ParameterType is { IsGenericType: true, ContainsGenericParameters: false } type
+                && type.GetGenericTypeDefinition() == typeof(Entities<>);
+            if (isOurs && parameter.ParameterType.GenericTypeArguments is [var entity] && !regions.Contains(entity))
+                throw new ConfigurationException($"{ServiceRequests.TextOf(parameter)}: call AddEntity<{entity.Name}>(name)");
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+}

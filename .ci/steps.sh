@@ -56,12 +56,13 @@ museum() {
 }
 
 # What the tests need besides the .NET SDK: a file of real words, network namespaces, a proxy, a browser, a DNS client,
-# the tools in the manual, another signer of URLs, promtool for the alarms, a server of ACME, PostgreSQL, and npm for the checks of JavaScript.
+# the tools in the manual, another signer of URLs, promtool for the alarms, a server of ACME, PostgreSQL, MariaDB,
+# and npm for the checks of JavaScript.
 install_tools() {
   local needs=() tool
   [ -f /usr/share/dict/american-english ] || needs+=(wamerican)
   for tool in ip:iproute2 nginx:nginx chromium:chromium dig:bind9-dnsutils curl:curl openssl:openssl aws:awscli promtool:prometheus npm:npm \
-    pebble:pebble pg_ctlcluster:postgresql; do
+    pebble:pebble pg_ctlcluster:postgresql mariadb-install-db:mariadb-server-core; do
     command -v "${tool%:*}" >/dev/null || needs+=("${tool#*:}")
   done
   if [ ${#needs[@]} -gt 0 ]; then

@@ -155,6 +155,15 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "{{ $value }} effects of {{ $labels.group }} keep failing; see 'actors backlog'" }
+      - alert: ActorsImportFails
+        expr: max by (job, group) (actors_import_failing) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "The import from SQL into {{ $labels.group }} fails; see 'actors status'" }
+      - alert: ActorsSqlWrittenAfterSwitch
+        expr: max by (job, group) (actors_import_diverged) > 0
+        labels: { severity: critical }
+        annotations: { summary: "SQL was written after the switch, and {{ $labels.group }} lacks those writes; stop the writer" }
       - alert: ActorsProjectionStalls # also for a handler that hangs, which is shown as running; not for a rebuild that gets further
         expr: >
           max by (job, projection) (actors_projection_failing) > 0

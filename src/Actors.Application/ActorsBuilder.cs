@@ -1,5 +1,7 @@
+using System.Data.Common;
 using System.Reflection;
 using Actors.Hosting;
+using Actors.Persistence;
 using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Sharding;
@@ -120,6 +122,14 @@ public sealed class ActorsBuilder
     public ActorsBuilder AddEffectHandler<THandler>(string name, EffectSettings? settings = null) where THandler : class
     {
         EffectHandlers.Add(akka => akka.WithEffectHandler<THandler>(name, settings));
+        return this;
+    }
+
+    /// <inheritdoc cref="SqlImportHosting.WithSqlImport"/>
+    public ActorsBuilder ImportFromSql(DbDataSource database, SqlImportOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(database);
+        Features.Insert(0, (akka, _) => akka.WithSqlImport(database, options));     // other features look at the plugins that it changes
         return this;
     }
 

@@ -16,6 +16,12 @@ internal readonly record struct IdRecord(long Highest, long Deleted, long Remove
     /// <summary>The log time of the last event in seconds since 1970. It is 0 before the fifth level.</summary>
     public long WrittenAt { get; init; }
 
+    /// <summary>The number of its events. Only an import keeps this and the next value, and any other change drops them.</summary>
+    public long ImportedEvents { get; init; }
+
+    /// <inheritdoc cref="Import.IdSummary.SnapshotSum"/>
+    public long ImportedSnapshotSum { get; init; }
+
     public static IdRecord? Of(IStateReader state, ReadOnlySpan<byte> id)
     {
         if (state.Get(JournalKeys.Id(id)) is not { } bytes)
@@ -24,13 +30,18 @@ internal readonly record struct IdRecord(long Highest, long Deleted, long Remove
         return new IdRecord(reader.Int64(), reader.Int64(), reader.Int64(), reader.Int64())
         {
             WrittenAt = reader.Remaining > 0 ? reader.Int64() : 0,
+            ImportedEvents = reader.Remaining > 0 ? reader.Int64() : 0,
+            ImportedSnapshotSum = reader.Remaining > 0 ? reader.Int64() : 0,
         };
     }
 
     /// <summary>The record of an id that continues with the event <paramref name="next"/>. Without earlier events, reads and deletions begin there.</summary>
     public IdRecord ContinuedAt(long next) => Removed == Highest ? new IdRecord(next - 1, next - 1, next - 1, Snapshot) : this with { Highest = next - 1 };
 
-    public void Save(IStateSpace state, ReadOnlySpan<byte> id)
+    /// <summary>True when the id had an event in this second of log time, or in the one before.</summary>
+    public bool IsBusyAt(long now) => now - WrittenAt is 0 or 1;
+
+    public void Save(IStateSpace state, ReadOnlySpan<byte> id, bool isImport = false)
     {
         var writer = new ByteWriter(40);
         writer.Int64(Highest);
@@ -39,6 +50,12 @@ internal readonly record struct IdRecord(long Highest, long Deleted, long Remove
         writer.Int64(Snapshot);
         if (state.Level >= JournalMachine.FifthLevel)
             writer.Int64(WrittenAt);
+        if (isImport)
+        {
+            writer.Int64(ImportedEvents);
+            writer.Int64(ImportedSnapshotSum);
+        }
+
         state.Put(JournalKeys.Id(id), writer.ToArray());
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Actors.Hosting.Journals;
+using Actors.Persistence.Import;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Wire;
@@ -22,6 +23,10 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     private volatile bool _hasAwaitedLevel;
 
     public IReplicatedGroup Group => group;
+
+    public TimeProvider Time => time;
+
+    public TimeSpan Patience => patience;
 
     private WriteBatches Batches => field ?? LazyInitializer.EnsureInitialized(ref field, NewBatches);
 
@@ -69,13 +74,14 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     /// <summary>Stores the number of the journal's groups, unless it has one. Returns the stored number.</summary>
     /// <param name="groups">The number.</param>
     /// <param name="isSeparate">True to give each plugin id its own data. A group at the first level ignores it.</param>
-    public async Task<int> FoundAsync(int groups, bool isSeparate = false)
+    public async Task<(int Groups, ImportPhase Import)> FoundAsync(int groups, bool isSeparate = false)
     {
         var command = Begin(JournalRequest.Found);
         command.Byte((byte)groups);
         if (isSeparate)
             command.Bool(true);
-        return (await SubmitAsync(command).ConfigureAwait(false)).Span[0];
+        var answer = new ByteReader(await SubmitAsync(command).ConfigureAwait(false));
+        return (answer.Byte(), answer.Remaining > 0 ? (ImportPhase)answer.Byte() : ImportPhase.None);
     }
 
     public async Task<JournalLayout> LayoutAsync() => (await ReadLayoutAsync().ConfigureAwait(false)).Layout;
@@ -255,6 +261,10 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     /// <summary>An index that the group has reached. It has applied everything that was answered before the call.</summary>
     public async Task<long> PresentAsync() => (await ReadLayoutAsync().ConfigureAwait(false)).Index;
 
+    /// <summary>True when the group was restored, and gives each new event a higher place than this one.</summary>
+    public async Task<bool> GivesPlacesAboveAsync(long place) =>
+        await PresentAsync().ConfigureAwait(false) >= Math.Max(place, JournalMachine.RestoredFrom);
+
     private static EventPage ReadPage(string id, ref ByteReader page)
     {
         var (next, events) = (page.Int64(), new List<StoredEvent>());
@@ -273,7 +283,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     private static StoredSnapshot ReadSnapshot(ref ByteReader reader)
         => new(reader.Int64(), new DateTime(reader.Int64(), DateTimeKind.Utc), Content.Read(ref reader));
 
-    private static ByteWriter Begin(JournalRequest request)
+    public static ByteWriter Begin(JournalRequest request)
     {
         var writer = new ByteWriter();
         writer.Byte((byte)request);
@@ -307,14 +317,16 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
         var reply = await AskAsync(left => group.QueryAsync(query, timeout: left), isRead: true).ConfigureAwait(false);
         var layout = new ByteReader(reply.Payload);
         var groups = layout.Byte();
-        return (layout.Remaining == 0 ? new(groups, 0, false) : new(groups, layout.Byte(), layout.Bool()), reply.Index);
+        JournalLayout known = layout.Remaining == 0 ? new(groups, 0, false) : new(groups, layout.Byte(), layout.Bool());
+        return (layout.Remaining == 0 ? known : known with { Import = (ImportPhase)layout.Byte() }, reply.Index);
     }
 
     /// <summary>A page without events ends at the first number that is not deleted.</summary>
     private async Task<bool> IsDeletedAsync(string id, long number) => (await ReadAsync(id, number, 0).ConfigureAwait(false)).Next > number;
 
     /// <summary>Stores large content in parts. Small content stays as it is.</summary>
-    private async ValueTask<Content> StoreAsync(ReadOnlyMemory<byte> content) => content.Length <= Content.MaxInline ? new Content(0, 0, content) : await SendPartsAsync(content).ConfigureAwait(false);
+    public async ValueTask<Content> StoreAsync(ReadOnlyMemory<byte> content) =>
+        content.Length <= Content.MaxInline ? new Content(0, 0, content) : await SendPartsAsync(content).ConfigureAwait(false);
 
     private async Task<Content> SendPartsAsync(ReadOnlyMemory<byte> content)
     {
@@ -333,7 +345,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     }
 
     /// <summary>Submits a command, in parts if it is too large for one entry.</summary>
-    private async Task<ReadOnlyMemory<byte>> SubmitAsync(ByteWriter command)
+    public async Task<ReadOnlyMemory<byte>> SubmitAsync(ByteWriter command)
     {
         if (command.Length > Uploads.PartBytes + 64)
         {
@@ -347,7 +359,8 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
         return reply.Payload;
     }
 
-    private async Task<ReadOnlyMemory<byte>> QueryAsync(ByteWriter query) => (await AskAsync(left => group.QueryAsync(query.Memory, timeout: left), isRead: true).ConfigureAwait(false)).Payload;
+    public async Task<ReadOnlyMemory<byte>> QueryAsync(ByteWriter query) =>
+        (await AskAsync(left => group.QueryAsync(query.Memory, timeout: left), isRead: true).ConfigureAwait(false)).Payload;
 
     private Task<GroupReply> AskAsync(Func<TimeSpan, Task<GroupReply>> ask, bool isRead) => Requests.UntilAnsweredAsync(group, ask, time, patience, isRead);
 }

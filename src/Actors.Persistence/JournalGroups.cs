@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using System.Text;
+using Actors.Persistence.Import;
 using Akka.Configuration;
 
 namespace Actors.Persistence;
@@ -8,8 +9,11 @@ namespace Actors.Persistence;
 /// <remarks>The first write stores the number. Until then the groups are empty, so backups can be restored into them.</remarks>
 /// <param name="clients">A client for each group.</param>
 /// <param name="setting">The path of the setting for the number of groups.</param>
-internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients, string setting)
+/// <param name="awaitsImport">True while this node expects an import, which may not have begun yet.</param>
+internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients, string setting, Func<bool>? awaitsImport = null)
 {
+    private readonly ImportGate _gate = new(clients[0], awaitsImport);
+    private volatile bool _isOpen;      // true when this node has seen that the journal is founded, and that no import runs
     private volatile int _stored;       // 0 until this node has seen the journal founded
 
     public int Count => clients.Count;
@@ -17,7 +21,8 @@ internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients, string
     public IReadOnlyList<string> Names => [.. clients.Select(client => client.Group.Id.Value)];
 
     /// <summary>The same groups with another time limit for their requests.</summary>
-    public JournalGroups Within(TimeSpan limit) => new([.. clients.Select(client => client.Within(limit))], setting) { _stored = _stored };
+    public JournalGroups Within(TimeSpan limit) =>
+        new([.. clients.Select(client => client.Within(limit))], setting, awaitsImport) { _stored = _stored };
 
     /// <summary>The index of the group of <paramref name="id"/>. Stored data depends on this hash.</summary>
     public int IndexOf(string id) => Count == 1 ? 0 : (int)(XxHash64.HashToUInt64(Encoding.UTF8.GetBytes(id)) % (ulong)Count);
@@ -26,7 +31,16 @@ internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients, string
 
     public ValueTask<JournalClient> ReaderAsync(string id) => ReaderAsync(IndexOf(id));
 
+    /// <summary>Waits while an import runs, because the journal lacks events then.</summary>
     public async ValueTask<JournalClient> ReaderAsync(int group)
+    {
+        if (!_isOpen && await _gate.PassAsync().ConfigureAwait(false) is { IsFounded: true } layout)
+            (_stored, _isOpen) = (layout.Groups, true);
+        return Checked(group);
+    }
+
+    /// <summary>A client that works during an import too: for that import, and for operators.</summary>
+    public async ValueTask<JournalClient> UngatedAsync(int group)
     {
         if (_stored == 0 && await LayoutAsync().ConfigureAwait(false) is { IsFounded: true } layout)
             _stored = layout.Groups;
@@ -36,7 +50,7 @@ internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients, string
     public async ValueTask<JournalClient> WriterAsync(string id)
     {
         await FoundAsync().ConfigureAwait(false);
-        var journal = Checked(IndexOf(id));
+        var journal = await ReaderAsync(id).ConfigureAwait(false);
         await journal.AwaitLevelAsync().ConfigureAwait(false);
         return journal;
     }
@@ -46,7 +60,8 @@ internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients, string
         if (_stored > 0)
             return;
         await clients[0].AwaitLevelAsync().ConfigureAwait(false);
-        _stored = await clients[0].FoundAsync(Count, isSeparate: true).ConfigureAwait(false);
+        (_stored, var import) = await clients[0].FoundAsync(Count, isSeparate: true).ConfigureAwait(false);
+        _isOpen = !_gate.IsClosedIn(import);
     }
 
     /// <summary>Fails unless each group commits a command within <paramref name="limit"/>, and the number of groups is right.</summary>
@@ -58,7 +73,7 @@ internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients, string
 
         // A wrong number is reported first, because it can be the reason why another group does not start.
         if (probes[0].IsCompletedSuccessfully)
-            await ReaderAsync(0).ConfigureAwait(false);
+            await UngatedAsync(0).ConfigureAwait(false);
         await all.ConfigureAwait(false);
     }
 
@@ -73,8 +88,7 @@ internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients, string
             if (place <= (await client.ReadAllAsync("", 0, 0).ConfigureAwait(false)).Last)
                 continue;
 
-            // A restored group may lack the place, but gives new events higher ones.
-            if (await client.PresentAsync().ConfigureAwait(false) < Math.Max(place, JournalMachine.RestoredFrom))
+            if (!await client.GivesPlacesAboveAsync(place).ConfigureAwait(false))
                 return false;
         }
 

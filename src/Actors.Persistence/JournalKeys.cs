@@ -14,7 +14,7 @@ internal static class JournalKeys
     private const byte SnapshotKind = (byte)'s';
     private const byte PartKind = (byte)'p', UploadKind = (byte)'u', OldestUploadKind = (byte)'v', NoUploadKind = (byte)'n';
     private const byte SubscriptionsKind = (byte)'a', KeptKind = (byte)'d', KeptSinceKind = (byte)'f', PartHoldersKind = (byte)'q';
-    private const byte KeptRangeKind = (byte)'l';
+    private const byte KeptRangeKind = (byte)'l', ImportKind = (byte)'y';
 
     /// <summary>The last place of an event, and that of an id.</summary>
     public static byte[] Counters => [CountersKind];
@@ -36,6 +36,9 @@ internal static class JournalKeys
 
     /// <summary>All <see cref="Persistence.Subscriptions"/>.</summary>
     public static byte[] Subscriptions => [SubscriptionsKind];
+
+    /// <summary>The <see cref="Import.ImportState"/>.</summary>
+    public static byte[] ImportState => [ImportKind];
 
     /// <summary>One of the <see cref="KeptEvents"/> of a subscription.</summary>
     public static byte[] Kept(long subscription, long place) => [.. WithNumber(KeptKind, subscription), .. Cells.BytesOf(place)];

@@ -1,3 +1,5 @@
+using Actors.Persistence.Import;
+
 namespace Actors.Persistence;
 
 /// <summary>What a group says about the journal as a whole.</summary>
@@ -6,5 +8,7 @@ namespace Actors.Persistence;
 /// <param name="IsSeparate">True when each plugin id has its own data. False when all ids share it.</param>
 internal readonly record struct JournalLayout(int Groups, int Level, bool IsSeparate)
 {
+    public ImportPhase Import { get; init; }
+
     public bool IsFounded => Groups > 0;
 }

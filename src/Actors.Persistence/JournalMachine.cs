@@ -1,5 +1,6 @@
 using System.Buffers;
 using Actors.Persistence.Failover;
+using Actors.Persistence.Import;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Storage;
@@ -17,6 +18,7 @@ namespace Actors.Persistence;
 /// At the fourth level, a group can hold the <see cref="Roster"/>.
 /// At the fifth level, only the events of busy ids and of long writes share rows, and <see cref="Subscriptions"/> keep deleted events.
 /// At the sixth level, they keep them without a copy: see <see cref="KeptRange"/>. A subscription needs no renewal before a deletion.
+/// An empty journal can also take the rows of a database: see <see cref="ImportCommand"/>.
 /// </para>
 /// </remarks>
 [StateMachineName(MachineNames.Journal)]
@@ -80,15 +82,23 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
             request = (JournalRequest)reader.Byte();
         }
 
+        if (request is JournalRequest.DeleteEvents or JournalRequest.SaveSnapshot or JournalRequest.DeleteSnapshots or JournalRequest.Mark)
+            ImportCommand.CountersUnlessImporting(context.State);
+
         switch (request)
         {
             case JournalRequest.Write: EventWrites.Apply(ref reader, context, answer, hasMany: false); break;
             case JournalRequest.WriteMany: EventWrites.Apply(ref reader, context, answer, hasMany: true); break;
             case JournalRequest.AddPart: answer.Int64(Uploads.Add(context, reader.Int64(), reader.Int32(), reader.Block().Span)); break;
             case JournalRequest.DeleteEvents: answer.Bool(EventDeletions.Apply(context, reader.Block(), reader.Int64())); break;
-            case JournalRequest.SaveSnapshot: SaveSnapshot(ref reader, context); break;
+            case JournalRequest.SaveSnapshot:
+                SaveSnapshot(context, reader.Block().Span, reader.Int64(), reader.Int64(), Content.Read(ref reader));
+                break;
             case JournalRequest.DeleteSnapshots: answer.Bool(DeleteSnapshots(context, reader.Block().Span, ReadRange(ref reader))); break;
-            case JournalRequest.Found: answer.Byte(Found(context.State, reader.Byte(), isSeparate: reader.Remaining > 0)); break;
+            case JournalRequest.Found:
+                answer.Byte(Found(context.State, reader.Byte(), isSeparate: reader.Remaining > 0));
+                AddImportPhase(context.State, answer);
+                break;
             case JournalRequest.Skip: Skip(context, reader.Block().Span, reader.Int64()); break;
             case JournalRequest.Mark: SkipMarks.Apply(ref reader, context, answer); break;
             case JournalRequest.ChangeRoster when context.State.Level >= FourthLevel:
@@ -103,6 +113,8 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
             case JournalRequest.DropKeptEvents when context.State.Level >= SixthLevel:
                 answer.Bool(new Subscriptions(context).Drop(reader.Text()));
                 break;
+            case JournalRequest.Import when context.State.Level >= SixthLevel: ImportCommand.Apply(ref reader, context, answer); break;
+            case JournalRequest.Import or JournalRequest.ReadImport or JournalRequest.ReadSummaries:
             case JournalRequest.ChangeRoster or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents:
             case JournalRequest.DropKeptEvents:
             case JournalRequest.ReadSlice or JournalRequest.HasKeptEvents or JournalRequest.ListHolders:
@@ -137,7 +149,11 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
                 ReadLayout(state, answer);
                 if (reader.Remaining > 0 && state.Level >= FourthLevel)
                     _heartbeats.Answer(RosterQuery.Read(ref reader), state).Write(answer);
+                else
+                    AddImportPhase(state, answer);
                 break;
+            case JournalRequest.ReadImport: ImportState.Answer(state, answer); break;
+            case JournalRequest.ReadSummaries: IdSummary.Answer(ref reader, state, answer); break;
             case JournalRequest.ListIds: Listings.Ids(ref reader, state, answer); break;
             case JournalRequest.ListSnapshots: Listings.Snapshots(ref reader, state, answer); break;
             case JournalRequest.ListHolders: Listings.Holders(state, answer); break;
@@ -152,7 +168,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
         JournalRequest.ReadHighest or JournalRequest.ReadEvents => QueryReads.Lookup,
         JournalRequest.ReadSnapshot or JournalRequest.ReadPart => QueryReads.Lookup,
         JournalRequest.ReadAll or JournalRequest.ReadSlice or JournalRequest.ReadIds => QueryReads.Scan,
-        JournalRequest.ListIds or JournalRequest.ListSnapshots => QueryReads.Scan,
+        JournalRequest.ListIds or JournalRequest.ListSnapshots or JournalRequest.ReadSummaries => QueryReads.Scan,
         _ => QueryReads.InPlace,        // a few rows that all the others use too
     };
 
@@ -183,6 +199,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
         var known = IdRecord.Of(state, id);
         if (to <= (known?.Highest ?? 0))
             return;
+        ImportCommand.CountersUnlessImporting(state);
         if (known is null)
             AddId(state, id);
         (known ?? IdRecord.New).ContinuedAt(to + 1).Save(state, id);
@@ -192,7 +209,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
     /// <summary>The number of the journal's groups; 0 before it is founded. A journal with data and without the number has one group.</summary>
     private static byte GroupsOf(IStateReader state) => state.Get(JournalKeys.Groups) is [var count] ? count : (byte)Math.Min(1, JournalCounters.Of(state).Ids);
 
-    private static byte Found(IStateSpace state, byte groups, bool isSeparate)
+    public static byte Found(IStateSpace state, byte groups, bool isSeparate)
     {
         if (GroupsOf(state) > 0)
             return GroupsOf(state);
@@ -210,17 +227,20 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
         answer.Bool(state.Get(JournalKeys.Separate) is not null);
     }
 
+    private static void AddImportPhase(IStateReader state, ByteWriter answer)
+    {
+        if (JournalCounters.Of(state).Import is not ImportPhase.None and var phase)
+            answer.Byte((byte)phase);
+    }
+
     /// <summary>An upload that broke off may hold a copy of what is deleted. Returns true when there may be more of them.</summary>
     public static bool RemoveForgottenParts(ApplyContext context)
         => context.State.Level >= SecondLevel && Uploads.RemoveForgotten(context);
 
     /// <summary>Stores a snapshot, in place of one with the same number.</summary>
-    private static void SaveSnapshot(ref ByteReader reader, ApplyContext context)
+    public static void SaveSnapshot(ApplyContext context, ReadOnlySpan<byte> id, long number, long time, Content content)
     {
         var state = context.State;
-        var id = reader.Block().Span;
-        var number = reader.Int64();
-        var (time, content) = (reader.Int64(), Content.Read(ref reader));
         var known = IdRecord.Of(state, id);
         if (known is null)
             AddId(state, id);
@@ -239,7 +259,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
     }
 
     /// <summary>Deletes snapshots. Returns true when there may be more to delete.</summary>
-    private static bool DeleteSnapshots(ApplyContext context, ReadOnlySpan<byte> id, SnapshotRange range)
+    public static bool DeleteSnapshots(ApplyContext context, ReadOnlySpan<byte> id, SnapshotRange range)
     {
         var state = context.State;
         if (IdRecord.Of(state, id) is not { Snapshot: >= 0 } record)
@@ -306,6 +326,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
     private static void ReadSlice(ref ByteReader reader, IStateReader state, ByteWriter answer)
     {
         var (subscriber, tag, after, to) = (Subscriber.Read(ref reader), reader.Block(), reader.Int64(), reader.Int64());
+        ImportCommand.CountersUnlessImporting(state);
         var all = Subscriptions.In(state);
         var subscription = all.Find(each => each.Subscriber == subscriber);
         answer.Bool(subscription?.LastGone > after);

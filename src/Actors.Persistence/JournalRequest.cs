@@ -38,6 +38,9 @@ internal enum JournalRequest : byte
     /// <summary>Gives up the deleted events that are kept for one projection. From the sixth level on.</summary>
     DropKeptEvents = 14,
 
+    /// <summary>Some <see cref="Import.ImportStep"/>s. From the sixth level on.</summary>
+    Import = 15,
+
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,
@@ -51,4 +54,6 @@ internal enum JournalRequest : byte
     HasKeptEvents = 74,
     ListHolders = 75,
     IsSubscriptionAtRest = 76,
+    ReadImport = 77,
+    ReadSummaries = 78,
 }

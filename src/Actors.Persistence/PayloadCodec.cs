@@ -14,6 +14,9 @@ namespace Actors.Persistence;
 /// <param name="serializer">The name of the serializer for types without a binding; null for that of <c>System.Object</c>.</param>
 internal sealed class PayloadCodec(ExtendedActorSystem system, string? serializer)
 {
+    /// <summary>In place of a serializer's id, which old rows of a database lack. The manifest is then the name of a type.</summary>
+    private const int ByType = int.MinValue;
+
     private readonly ValueTrial? _trial = ValueTrial.Of(system);
     private readonly bool _requiresNames = system.Settings.Setup.Get<Declarations>() is { HasValue: true, Value.RequiresNames: true };
 
@@ -23,6 +26,21 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
     /// <summary>Reads the fields with which an event begins. The manifest is that of the event adapter.</summary>
     public static (long Timestamp, string Writer, string Manifest) ReadEventHeader(ref ByteReader reader)
         => (reader.Int64(), reader.Text(), reader.Text());
+
+    public static void WriteEventHeader(ByteWriter writer, long timestamp, string writerGuid, string manifest)
+    {
+        writer.Int64(timestamp);
+        writer.Text(writerGuid);
+        writer.Text(manifest);
+    }
+
+    /// <param name="id">Null lets each reader find the serializer by the type that the manifest names.</param>
+    /// <param name="fallback">For that case, the name of the serializer for a type without a binding.</param>
+    public static void WritePayloadHeader(ByteWriter writer, int? id, string manifest, string? fallback = null)
+    {
+        writer.Int32(id ?? ByType);
+        writer.Text(id is null && fallback is not null ? $"{manifest}\n{fallback}" : manifest);
+    }
 
     /// <summary>Reads the fields before the payload of an event or snapshot.</summary>
     public static (int Serializer, string Manifest) ReadPayloadHeader(ref ByteReader reader) => (reader.Int32(), reader.Text());
@@ -36,9 +54,8 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
     {
         var (payload, tags) = persistent.Payload is Tagged tagged ? (tagged.Payload, (IReadOnlyList<string>)[.. tagged.Tags]) : (persistent.Payload, []);
         var writer = new ByteWriter();
-        writer.Int64(persistent.Timestamp > 0 ? persistent.Timestamp : DateTime.UtcNow.Ticks);
-        writer.Text(persistent.WriterGuid ?? "");
-        writer.Text(persistent.Manifest ?? "");
+        var timestamp = persistent.Timestamp > 0 ? persistent.Timestamp : DateTime.UtcNow.Ticks;
+        WriteEventHeader(writer, timestamp, persistent.WriterGuid ?? "", persistent.Manifest ?? "");
         Write(writer, payload);
         return (writer.Memory, tags);
     }
@@ -68,8 +85,7 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
         var chosen = system.Serialization.FindSerializerFor(payload, serializer);
         if (_requiresNames && chosen is NewtonSoftJsonSerializer && !HostLogger.IsAkka(payload.GetType()))
             throw new SerializationException(StoredOnlyJson.Unnamed(payload.GetType()));
-        writer.Int32(chosen.Identifier);
-        writer.Text(Serialization.ManifestFor(chosen, payload));
+        WritePayloadHeader(writer, chosen.Identifier, Serialization.ManifestFor(chosen, payload));
         writer.Raw(Serialization.WithTransport(system, (chosen, payload), static state => state.chosen.ToBinary(state.payload)));
         _trial?.Try(payload);
     }
@@ -77,6 +93,14 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
     private object Read(ref ByteReader reader)
     {
         var (id, manifest) = ReadPayloadHeader(ref reader);
-        return system.Serialization.Deserialize(reader.Raw(reader.Remaining).ToArray(), id, manifest);
+        var bytes = reader.Raw(reader.Remaining).ToArray();
+        return id == ByType ? ReadByType(bytes, manifest.Split('\n')) : system.Serialization.Deserialize(bytes, id, manifest);
+    }
+
+    private object ReadByType(byte[] bytes, string[] names)
+    {
+        var type = Type.GetType(names[0], throwOnError: true);
+        var chosen = system.Serialization.FindSerializerForType(type, names.ElementAtOrDefault(1));
+        return Serialization.WithTransport(system, (chosen, bytes, type), static state => state.chosen.FromBinary(state.bytes, state.type));
     }
 }

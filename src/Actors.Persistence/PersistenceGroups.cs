@@ -1,5 +1,6 @@
 using Actors.Hosting;
 using Actors.Membership;
+using Actors.Persistence.Import;
 using Actors.Replication;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -99,13 +100,14 @@ internal sealed class PersistenceGroups : IExtension
     }
 
     /// <summary>The clients of the groups that begin with <paramref name="first"/>, with the time limit of a plugin.</summary>
-    private JournalGroups JournalOf(string first, string plugin)
+    public JournalGroups JournalOf(string first, string plugin)
     {
         var patience = Settings.TimeoutOf(plugin);
         var keepsFor = Settings.KeepsDeletedEventsFor(plugin);
         var groups = Settings.NamesOf(first).Select(name => GroupOf(name, first, keepsFor));
         var clients = groups.Select(group => new JournalClient(group, TimeProvider.System, patience));
-        return new JournalGroups([.. clients], Settings.NumberSettingOf(first));
+        var import = ImportPlans.Of(_system).FirstOrDefault(plan => plan.Options.Group == first);
+        return new JournalGroups([.. clients], Settings.NumberSettingOf(first), () => import?.ClosesJournal is true);
     }
 
     private IReplicatedGroup GroupOf(string name, string first, TimeSpan keepsFor)

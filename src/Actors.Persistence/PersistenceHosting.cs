@@ -1,6 +1,7 @@
 using Actors.Hosting.Journals;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Failover;
+using Actors.Persistence.Import;
 using Actors.Persistence.Monitoring;
 using Actors.Replication;
 using Actors.Timing;
@@ -56,7 +57,7 @@ public static class PersistenceHosting
             .AddHocon(Defaults, HoconAddMode.Append)
             .AddSetup(new GroupSetup<JournalMachine>(group))
             .AddSetup(new JournalViews(JournalView.AllOf, () => new JournalMachine()))
-            .AddSetup(new MemberReporter(MemberMonitor.ReportAsync))
+            .AddSetup(new MemberReporter(MemberMonitor.ReportAsync, system => SqlImports.Of(system).Report()))
             .WithActors((system, registry) =>
             {
                 plugins.CheckAndLog(system);

@@ -27,11 +27,22 @@ internal sealed class PluginSettings(Config config)
     private static readonly string?[] Classes = [typeof(ReplicatedJournal).FullName, typeof(ReplicatedSnapshotStore).FullName];
 
     /// <summary>The ids of all plugins of this package that have settings.</summary>
-    public IReadOnlyList<string> Ids { get; } = [.. Parts(config)
+    public IReadOnlyList<string> Ids { get; } = IdsOf(config, Classes);
+
+    /// <summary>The paths of all settings that name one of some classes.</summary>
+    public static IReadOnlyList<string> IdsOf(Config config, params string?[] classes) => [.. Parts(config)
         .SelectMany(part => PathsWithClass(part.Root, ""))
         .Distinct()
-        .Where(id => Classes.Contains(config.GetString($"{id}.class")?.Split(',')[0].Trim()))
+        .Where(id => classes.Contains(config.GetString($"{id}.class")?.Split(',')[0].Trim()))
         .Order(StringComparer.Ordinal)];
+
+    /// <exception cref="ConfigurationException">A journal cannot have a group of this name.</exception>
+    public static string CheckedGroup(string setting, string group) =>
+        IsValid(group) && group != "leases" && !ReservedGroups.Contains(new GroupId(group))
+            ? group
+            : throw new ConfigurationException(
+                $"{setting} = {group} is refused: write 1 to {MaxNameLength} of a-z, 0-9, '-', '_' and '.', beginning with a letter or "
+                + $"digit. 'leases' and '{ReservedGroups.Prefix}*' are taken");
 
     /// <summary>The names of the groups over which the persistence ids of <paramref name="group"/> are spread.</summary>
     /// <exception cref="ConfigurationException">The number is out of range, or two plugins have different ones.</exception>
@@ -107,11 +118,7 @@ internal sealed class PluginSettings(Config config)
         var group = config.GetString($"{id}.group");
         if (string.IsNullOrEmpty(group))
             return id.StartsWith(SnapshotStores, StringComparison.Ordinal) ? NamedGroupOf(Journals + NameOf(id)) : null;
-        return IsValid(group) && group != "leases" && !ReservedGroups.Contains(new GroupId(group))
-            ? group
-            : throw new ConfigurationException(
-                $"{id}.group = {group} is refused: write 1 to {MaxNameLength} of a-z, 0-9, '-', '_' and '.', beginning with a letter or "
-                + $"digit. 'leases' and '{ReservedGroups.Prefix}*' are taken");
+        return CheckedGroup($"{id}.group", group);
     }
 
     private IEnumerable<string> NumberSettingsOf(string group) => group == FirstGroup

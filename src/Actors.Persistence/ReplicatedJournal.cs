@@ -123,6 +123,8 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
         try
         {
             var adapted = PreparePersistentBatch(request.Messages).ToList();
+            if (request.ActorInstanceId == PluginClient.CopyInstance)
+                adapted = [.. adapted.Zip(request.Messages.OfType<AtomicWrite>(), WithTimesOf)];
             return _breaker?.WithCircuitBreaker(_ => WriteAsync(adapted)) ?? WriteAsync(adapted);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
@@ -130,6 +132,12 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
             return Task.FromException(e);
         }
     }
+
+    /// <summary>Akka drops the time of an event before it adapts it. A copy must keep it.</summary>
+    private static AtomicWrite WithTimesOf(AtomicWrite adapted, AtomicWrite original) => new(
+        ((IEnumerable<IPersistentRepresentation>)adapted.Payload)
+        .Zip((IEnumerable<IPersistentRepresentation>)original.Payload, (each, source) => each.WithTimestamp(source.Timestamp))
+        .ToImmutableList());
 
     private async Task WriteAsync(IEnumerable<AtomicWrite> messages)
     {

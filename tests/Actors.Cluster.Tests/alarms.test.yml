@@ -187,6 +187,16 @@ tests:
       - { expr: *firing, eval_time: 30m }
       - { expr: *firing, eval_time: 40m, exp_samples: [*stalls] }
 
+  - name: An import that keeps failing is seen, and a write to SQL after the switch at once
+    interval: 1m
+    input_series:
+      - { series: 'actors_import_failing{group="persistence"}', values: '1x2 0x5 1x10 0x20' }
+      - { series: 'actors_import_diverged{group="persistence"}', values: '0x30 1x9' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 2m }
+      - { expr: *firing, eval_time: 16m, exp_samples: [{ labels: '{alertname="ActorsImportFails"}', value: 1 }] }
+      - { expr: *firing, eval_time: 32m, exp_samples: [{ labels: '{alertname="ActorsSqlWrittenAfterSwitch"}', value: 1 }] }
+
   - name: A disk that fills fast is seen hours before it is full
     interval: 1m
     input_series:

@@ -18,6 +18,33 @@ public sealed class JournalCopyTests : JournalNode
         Assert.Equal("gap 5003", (await Queries.EventsByPersistenceId("gap", 3, long.MaxValue).RunWith(Sink.First<EventEnvelope>(), Sys.Materializer()).WaitAsync(TimeSpan.FromSeconds(60))).Event);
     }
 
+    [Fact, Gate]
+    public async Task An_import_keeps_the_times_and_accepts_its_own_copies_of_a_class_with_a_random_member()
+    {
+        await StartAsync();
+        await Client(Sql).WriteAsync([new Persistent(new Grown(), 1, "order")], after: 0);
+        var time = new DateTime(2021, 3, 4).Ticks;
+        await TestDatabase.Sqlite(Path.Combine(Folder, "sql.db")).ExecuteAsync($"UPDATE journal SET created = {time}, message = X'7b7d', "
+            + $"identifier = NULL, manifest = '{typeof(Grown).AssemblyQualifiedName}'");
+        Assert.Equal(1, (await JournalCopy.CopyAsync(Sys, Source.Single("order"), Sql, JournalPlugins.Replicated)).Events);
+        Assert.Equal(0, (await JournalCopy.CopyAsync(Sys, Source.Single("order"), Sql, JournalPlugins.Replicated)).Events);
+        Assert.Equal(time, (await AllAsync(Queries.CurrentAllEvents(Offset.NoOffset()))).Single().Timestamp);
+    }
+
+    [Theory, Gate]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_query_from_beyond_the_end_fails_before_it_would_skip_an_event(bool wasEmpty)
+    {
+        await StartAsync();
+        if (!wasEmpty)
+            await WriteAsync(JournalPlugins.Replicated, "other", 1, 1);
+        var reader = AllAsync(Queries.AllEvents(Offset.Sequence(5)));
+        await WriteAsync(JournalPlugins.Replicated, "book", 1, 2);
+        var failure = await Assert.ThrowsAsync<Replication.Operations.OperationFailedException>(() => reader);
+        Assert.Contains("the offset 5 lies beyond the end", failure.Message);
+    }
+
     [LongFact]
     public Task An_export_keeps_numbers_and_snapshots() => CopyAndCompareAsync(JournalPlugins.Replicated, Sql);
 
@@ -84,5 +111,11 @@ public sealed class JournalCopyTests : JournalNode
         var (events, highest) = await Client(plugins).ReplayAsync(id, 1, long.MaxValue, long.MaxValue);
         var snapshot = await Client(plugins).LoadSnapshotAsync(id);
         return $"up to {highest}: {snapshot?.Snapshot}{snapshot?.Metadata.SequenceNr} {string.Concat(events.Select(item => (item.SequenceNr, item.Payload)))}";
+    }
+
+    /// <summary>Its stored events lack the member.</summary>
+    public sealed class Grown
+    {
+        public Guid Key { get; init; } = Guid.NewGuid();
     }
 }

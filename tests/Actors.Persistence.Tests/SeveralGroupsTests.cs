@@ -52,7 +52,7 @@ public sealed class SeveralGroupsTests : JournalNode
         Assert.Empty(group.Places);
 
         await client.WriteAsync("cart", 1, [(default, [])]);
-        Assert.Equal(1, await client.FoundAsync(4));
+        Assert.Equal(1, (await client.FoundAsync(4)).Groups);
     }
 
     [Theory]

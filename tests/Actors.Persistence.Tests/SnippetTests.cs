@@ -66,7 +66,7 @@ public sealed partial class SnippetTests
         [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(file => MetadataReference.CreateFromFile(file))];
 
     [Theory, Gate]
-    [InlineData("docs/start/from-sql.md", "Akka.Streams.Dsl Npgsql System.Data")]
+    [InlineData("docs/start/from-sql.md", "Npgsql")]
     [InlineData("docs/develop/changing-your-code.md", "Actors.Persistence.Projections")]
     [InlineData("docs/develop/effects.md", "System.Net.Http")]
     [InlineData("docs/develop/embedding.md", "Actors.Hosting.Http Microsoft.AspNetCore.Builder")]

@@ -1,5 +1,6 @@
 using Actors.Hosting.Projections;
 using Actors.Persistence.Failover;
+using Actors.Persistence.Import;
 using Actors.Persistence.Projections;
 using Actors.Typed;
 using Akka.Actor;
@@ -24,7 +25,7 @@ public sealed class StoredRecordsTests
                 .. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync(),
                 .. await SecondLevelAsync(), .. await MarksAsync(), .. await ThirdLevelAsync(), .. await ProjectionsAsync(),
                 .. await RosterAsync(), .. await FifthLevelAsync(), .. await SubscriptionsAsync(), .. await RecoveriesAsync(),
-                .. await KeptRangeAsync(), .. await BatchPartsAsync(), .. await RestAsync(),
+                .. await KeptRangeAsync(), .. await BatchPartsAsync(), .. await RestAsync(), .. await ImportAsync(),
             ]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
@@ -111,6 +112,32 @@ public sealed class StoredRecordsTests
             Line("projections at rest, command", control.Commands[0]),
             .. control.State.Select(pair => Pair("projections at rest, state", pair)),
         ];
+    }
+
+    private static async Task<IEnumerable<string>> ImportAsync()
+    {
+        var group = new AppliedGroup(new JournalMachine());
+        group.RaiseLevel(JournalMachine.SixthLevel);
+        var writer = new ImportWriter(new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(1)), token: 7);
+        var (stored, snapshot) = (new Row("a", 2, Bytes(1)) { Place = 70, Tags = ["t"] }, new Row("a", 2, Bytes(1)) { Time = Time.Ticks });
+        await writer.ClaimAsync(switches: true);
+        foreach (var row in new[] { stored, snapshot, stored with { Number = 3, IsDeleted = true } })
+        {
+            await writer.RemoveAsync(row);
+            await writer.PutAsync(row);
+            await writer.FlushAsync();
+        }
+
+        await writer.SetNumbersAsync("a", new IdSummary(4, 1, 1));
+        await writer.SubmitAsync(ImportStep.Copied, 71);
+        await writer.SubmitAsync(ImportStep.Compared, 70);
+        await writer.SubmitAsync(ImportStep.ComparedSnapshots);
+        await writer.SubmitAsync(ImportStep.Beat);
+        await writer.SwitchAsync(new SqlTotals(1, 2, 3));
+        await writer.SubmitAsync(ImportStep.Doubt, 5);
+        var byType = new Wire.ByteWriter();
+        PayloadCodec.WritePayloadHeader(byType, id: null, "Type", "json");
+        return [.. Records("journal with an import", group), Line("header of a payload without a serializer's id", byType.Written)];
     }
 
     private static async Task<IEnumerable<string>> BatchPartsAsync()

@@ -12,6 +12,10 @@ internal sealed record ApplicationDocument(
     IReadOnlyList<ProcessEntry> Processes, IReadOnlyList<AkkaMemberEntry> Members, IReadOnlyList<EvictionEntry> Evictions)
 {
     public static readonly ApplicationDocument Empty = new([], [], []);
+
+    /// <summary>Left out without an import from SQL.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ImportReport>? Imports { get; init; }
 }
 
 /// <summary>See <see cref="ProcessUsage"/>.</summary>

@@ -23,7 +23,7 @@ internal static class ApplicationSummary
         ];
         var own = reports.Select(each => each.Report.Member).OfType<MemberReport>().ToList();
         if (own.Count == 0)
-            return ApplicationDocument.Empty with { Processes = processes };
+            return ApplicationDocument.Empty with { Processes = processes, Imports = Imports(reports) };
 
         var failovers = own.Select(report => report.Failover).OfType<FailoverReport>().ToList();
         var leases = failovers.SelectMany(report => report.Leases).ToLookup(lease => lease.Run);
@@ -36,7 +36,7 @@ internal static class ApplicationSummary
             from member in members.Concat(outsiders)
             orderby member.IsNode descending, member.Name.Length, member.Name
             select EntryOf(member, own.Find(report => report.Run == member.Run), leases[member.Run].FirstOrDefault());
-        return new ApplicationDocument(processes, [.. entries], Evictions(failovers));
+        return new ApplicationDocument(processes, [.. entries], Evictions(failovers)) { Imports = Imports(reports) };
 
         AkkaMemberEntry EntryOf(KnownMember member, MemberReport? report, MemberLease? lease)
         {
@@ -49,6 +49,18 @@ internal static class ApplicationSummary
                 Regions = report?.Regions,
             };
         }
+    }
+
+    // The process that runs an import knows the most. But any process may be the first to see a write after the switch.
+    private static List<ImportReport>? Imports(IEnumerable<(string Name, ProcessReport Report)> reports)
+    {
+        List<ImportReport> imports =
+        [
+            .. from seen in reports.SelectMany(each => each.Report.Sql?.Imports ?? []).GroupBy(import => import.Journal)
+               orderby seen.Key
+               select seen.MaxBy(import => (import.State == ImportStates.Diverged, import.Runs, import.Trouble.Length > 0))!,
+        ];
+        return imports.Count > 0 ? imports : null;
     }
 
     // The roster knows of suspicions. Only the member itself knows whether its renewals arrive in time.

@@ -37,7 +37,19 @@ internal static class JournalEndpoints
             r => MarkAsync(r, isSkipped: true)) { Parameters = [Required("id"), Required("reason")], Answer = Json<MarkList>() },
         new("DELETE", Mark, Right.Operate, "unskipEvent", "Takes back the mark of a skipped event.",
             r => MarkAsync(r, isSkipped: false)) { Parameters = [Required("id"), "reason"], Answer = Json<MarkList>() },
+        new("POST", Journal + "/verify", Right.Operate, "verifyImport", "Compares a journal with the database of its import.", VerifyAsync)
+        { Answer = Json<ImportVerification>() },
     ];
+
+    private static async Task VerifyAsync(ApiRequest request)
+    {
+        var (context, system) = (request.Context, request.Get<ActorSystem>());
+        _ = new Query(context);
+        var verifier = system.Settings.Setup.Get<ImportVerifier>();
+        var running = verifier.GetOrElse(null!)?.Start(system, request.GroupName, context.RequestAborted) ?? throw new ProblemException(
+            Problem.NoSuchGroup($"this node has no import into '{request.GroupName}': ask a node that calls ImportFromSql"));
+        await context.AnswerAsync(await running);
+    }
 
     private static Task ListAsync(ApiRequest request)
     {

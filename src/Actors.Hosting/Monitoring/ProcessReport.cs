@@ -5,8 +5,14 @@ namespace Actors.Hosting.Monitoring;
 /// <param name="Member">Null without Actors.Persistence, or without Akka.Cluster.</param>
 internal sealed record ProcessReport(ProcessUsage Usage, bool IsClient, MemberReport? Member)
 {
+    /// <summary>Null without Actors.Persistence, and before 0.3.0.</summary>
+    public SqlReport? Sql { get; init; }
+
     /// <summary>False when a list has a null, which JSON allows.</summary>
-    public bool IsComplete() => Member is null || Items(Member).All(item => item is not null);
+    public bool IsComplete() => (Member is null ? [] : Items(Member)).Concat(Sql is null ? [] : Items(Sql)).All(item => item is not null);
+
+    private static IEnumerable<object?> Items(SqlReport sql) =>
+        [.. sql.Plugins, .. sql.Imports, .. sql.Imports.SelectMany(import => import?.Lines ?? [])];
 
     private static IEnumerable<object?> Items(MemberReport member) =>
         [.. member.Regions, .. member.Failover?.Leases ?? [], .. member.Failover?.Evictions ?? []];

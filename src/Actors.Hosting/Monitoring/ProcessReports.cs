@@ -6,8 +6,10 @@ using Akka.Actor.Setup;
 namespace Actors.Hosting.Monitoring;
 
 /// <summary>Lets Actors.Persistence add its part to the report of a process.</summary>
-internal sealed class MemberReporter(Func<ActorSystem, Task<MemberReport?>> report) : Setup
+internal sealed class MemberReporter(Func<ActorSystem, Task<MemberReport?>> report, Func<ActorSystem, SqlReport> sql) : Setup
 {
+    public SqlReport SqlOf(ActorSystem system) => sql(system);
+
     public Task<MemberReport?> ReportAsync(ActorSystem system) => report(system);
 }
 
@@ -26,7 +28,10 @@ internal static class ProcessReports
     {
         var reporter = system.Settings.Setup.Get<MemberReporter>();
         var member = reporter.HasValue ? await reporter.Value.ReportAsync(system).ConfigureAwait(false) : null;
-        return new ProcessReport(Usage(), IsClient: system.Settings.Setup.Get<ClientSetup>().HasValue, member);
+        return new ProcessReport(Usage(), IsClient: system.Settings.Setup.Get<ClientSetup>().HasValue, member)
+        {
+            Sql = reporter.HasValue ? reporter.Value.SqlOf(system) : null,
+        };
     }
 
     /// <summary>Null when the process does not answer, or has a version without reports.</summary>

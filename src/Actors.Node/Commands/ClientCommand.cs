@@ -12,9 +12,10 @@ internal static class ClientCommand
 {
     public const string DefaultNode = "http://127.0.0.1:8081";
     public const string DefaultGroup = "default";
+    public const double DefaultTimeoutSeconds = 15.0;
 
     public static Command Create(Terminal terminal, string name, string description, IEnumerable<Symbol> symbols,
-        Func<ClientContext, Task<int>> run, bool hasGroup = true, bool hasKeyspace = false, double timeoutSeconds = 15.0,
+        Func<ClientContext, Task<int>> run, bool hasGroup = true, bool hasKeyspace = false, double timeoutSeconds = DefaultTimeoutSeconds,
         string defaultGroup = DefaultGroup)
     {
         var group = new Option<string>("--group")

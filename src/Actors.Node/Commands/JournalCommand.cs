@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
 using Actors.Hosting.Http;
+using Actors.Hosting.Journals;
 
 namespace Actors.Node.Commands;
 
-/// <summary><c>actors journal list|ids|events|snapshots|payload|skip|unskip</c>.</summary>
+/// <summary><c>actors journal list|ids|events|snapshots|payload|skip|unskip|verify</c>.</summary>
 internal static class JournalCommand
 {
     private const string DefaultJournal = "persistence";
@@ -18,6 +19,7 @@ internal static class JournalCommand
         Payload(terminal),
         Mark(terminal, "skip", "Marks an event as skipped, so that recoveries and queries pass over it", isSkipped: true),
         Mark(terminal, "unskip", "Takes back the mark of a skipped event", isSkipped: false),
+        Verify(terminal),
     };
 
     private static Command List(Terminal terminal)
@@ -86,9 +88,28 @@ internal static class JournalCommand
         });
     }
 
+    private static Command Verify(Terminal terminal)
+    {
+        const string Description = "Compares a journal with the SQL database that it imports, and prints the first difference";
+        return OfJournal(terminal, "verify", Description, [], async (context, path) =>
+        {
+            var result = (await context.Client.RequireAsync(HttpMethod.Post, $"{path}/verify")).As<ImportVerification>();
+            terminal.Print(
+                TextTable.Lines([["side", "events", "snapshots", "hash"], Row("SQL", result.Sql), Row("journal", result.Journal)]));
+            if (result.ChangedIds > 0)
+                terminal.Print($"ids that SQL has changed since the import last looked at them: {TextTable.Number(result.ChangedIds)}");
+            terminal.Print(result.Difference is { } first ? $"the first difference: {EscapedText.Escape(first)}" : "both sides are equal");
+            return result.Difference is null ? ExitCode.Ok : ExitCode.Negative;
+        }, timeoutSeconds: TimeSpan.FromDays(1).TotalSeconds);
+
+        static string[] Row(string side, RowTally tally) =>
+            [side, TextTable.Number(tally.Events), TextTable.Number(tally.Snapshots), tally.Hash];
+    }
+
     /// <summary>A command with the option <c>--journal</c>. <paramref name="run"/> gets the path of that journal.</summary>
     private static Command OfJournal(
-        Terminal terminal, string name, string description, IEnumerable<Symbol> symbols, Func<ClientContext, string, Task<int>> run)
+        Terminal terminal, string name, string description, IEnumerable<Symbol> symbols, Func<ClientContext, string, Task<int>> run,
+        double timeoutSeconds = ClientCommand.DefaultTimeoutSeconds)
     {
         var journal = new Option<string>("--journal")
         {
@@ -100,7 +121,7 @@ internal static class JournalCommand
         {
             { Length: > 0 } given => run(context, $"/v1/journals/{Uri.EscapeDataString(given)}"),
             _ => throw new CommandException(ExitCode.Usage, $"--journal is empty: give the name of a journal, such as {DefaultJournal}"),
-        }, hasGroup: false);
+        }, hasGroup: false, timeoutSeconds: timeoutSeconds);
     }
 
     private static Argument<string> IdArgument() => new("ID") { Description = "The persistence id" };

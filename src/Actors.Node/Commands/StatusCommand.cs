@@ -44,6 +44,8 @@ internal static class StatusCommand
                 await terminal.Error.WriteLineAsync(line);      // scripts read the table
             foreach (var projection in status.Projections ?? [])
                 await terminal.Error.WriteLineAsync(EscapedText.Escape(projection.Line()));
+            foreach (var line in (application.Imports ?? []).SelectMany(import => import.Lines))
+                await terminal.Error.WriteLineAsync(EscapedText.Escape(line));
             return ExitCode.Ok;
         });
     }

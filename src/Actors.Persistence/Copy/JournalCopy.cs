@@ -25,7 +25,10 @@ public static class JournalCopy
     private const int PageEvents = 500;
 
     /// <summary>Copies the events of each id with their sequence numbers, and its newest snapshot. A second call copies only the events and snapshots that the target lacks.</summary>
-    /// <remarks>Events that the source has deleted since an earlier copy are deleted in the target too.</remarks>
+    /// <remarks>
+    /// Events that the source has deleted since an earlier copy are deleted in the target too. Offsets and the order between ids are
+    /// lost, and events are read and written again with today's classes. <see cref="SqlImportHosting.WithSqlImport"/> keeps all that.
+    /// </remarks>
     /// <param name="system">An actor system with the settings of all four plugins, and the serializers of the events.</param>
     /// <param name="ids">
     /// The persistence ids. For Akka.Persistence.Sql, select them from its tables of events and snapshots: its
@@ -87,7 +90,8 @@ public static class JournalCopy
     }
 
     private static async Task<bool> DifferAsync(string id, long number, PluginClient source, PluginClient target)
-        => await source.BytesOfAsync(id, number).ConfigureAwait(false) is { } original && await target.BytesOfAsync(id, number).ConfigureAwait(false) is { } copy && !original.SequenceEqual(copy);
+        => await source.FindAsync(id, number).ConfigureAwait(false) is { } original
+            && await target.FindAsync(id, number).ConfigureAwait(false) is { } copy && !target.IsCopy(copy, original);
 
     /// <summary>Cuts a page where numbers are missing. Other journals have such gaps after a rejected event.</summary>
     private static IEnumerable<List<IPersistentRepresentation>> Runs(IReadOnlyList<IPersistentRepresentation> page)

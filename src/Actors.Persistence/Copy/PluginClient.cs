@@ -7,6 +7,9 @@ namespace Actors.Persistence;
 /// <summary>Talks to any journal and snapshot store with the messages that a persistent actor uses.</summary>
 internal sealed class PluginClient(ActorSystem system, JournalPlugins plugins, CancellationToken cancellation)
 {
+    /// <summary>Marks the writes of a copy. Persistent actors count their instances from 1.</summary>
+    public const int CopyInstance = -1;
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly IActorRef _journal = Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(plugins.Journal);
@@ -23,9 +26,20 @@ internal sealed class PluginClient(ActorSystem system, JournalPlugins plugins, C
         return ([.. answers.OfType<ReplayedMessage>().Select(answer => answer.Persistent)], ((RecoverySuccess)answers[^1]).HighestSequenceNr);
     }
 
-    /// <summary>The serialized payload of one event; null when the event is missing.</summary>
-    public async Task<byte[]?> BytesOfAsync(string id, long number)
-        => await ReplayAsync(id, number, number, 1).ConfigureAwait(false) is ([var found, ..], _) ? system.Serialization.Serialize(found.Payload) : null;
+    /// <summary>Null when the event is missing.</summary>
+    public async Task<IPersistentRepresentation?> FindAsync(string id, long number)
+        => await ReplayAsync(id, number, number, 1).ConfigureAwait(false) is ([var found, ..], _) ? found : null;
+
+    /// <summary>
+    /// A class may fill a new member by chance each time that it is read. So the writer and the time count before the bytes.
+    /// </summary>
+    public bool IsCopy(IPersistentRepresentation copy, IPersistentRepresentation original)
+    {
+        var hasSameWriter = !string.IsNullOrEmpty(original.WriterGuid) && copy.WriterGuid == original.WriterGuid;
+        var hasSameOrigin = original.Timestamp > 0 ? copy.Timestamp == original.Timestamp : hasSameWriter;
+        return hasSameOrigin || system.Serialization.Serialize(
+            copy.Payload).SequenceEqual(system.Serialization.Serialize(original.Payload));
+    }
 
     /// <summary>Writes events with consecutive numbers. <paramref name="after"/> is the highest number that the journal has for their id.</summary>
     public async Task WriteAsync(IReadOnlyList<IPersistentRepresentation> events, long after)
@@ -36,7 +50,7 @@ internal sealed class PluginClient(ActorSystem system, JournalPlugins plugins, C
         await AskAsync(
             _journal,
             id,
-            asker => new WriteMessages([new AtomicWrite(events.ToImmutableList())], asker, 0),
+            asker => new WriteMessages([new AtomicWrite(events.ToImmutableList())], asker, CopyInstance),
             answer => answer is WriteMessageSuccess written && written.Persistent.SequenceNr == last).ConfigureAwait(false);
     }
 

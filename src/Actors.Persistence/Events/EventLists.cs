@@ -47,6 +47,32 @@ internal static class EventLists
             : Alone(state, tag, after, Math.Min(to, lastAlone)).Concat(InBlocks(state, tag, Math.Max(after, lastAlone), to));
     }
 
+    /// <summary>Puts events of one block into their lists, at free places in any order.</summary>
+    public static void Insert(IStateSpace state, IReadOnlyList<(ListedEvent Event, IReadOnlyList<string> Tags)> events)
+    {
+        var block = events[0].Event.Place / BlockPlaces;
+        var present = InBlock(state, block, BitsOf(state.Get(JournalKeys.Bitmap([], block))));
+        var row = new ByteWriter();
+        foreach (var listed in present.Concat(events.Select(each => each.Event)).OrderBy(each => each.Place))
+            WriteToBlock(row, listed.Place, listed.Number, listed.Id.Span);
+        state.Put(JournalKeys.Block(block), row.ToArray());
+
+        var bitmaps = events.SelectMany(each => each.Tags.Prepend(""), (each, tag) => (Tag: tag, Bit: BitOf(each.Event.Place)))
+            .AggregateBy(each => each.Tag, 0L, (bits, each) => bits | each.Bit);
+        foreach (var (tag, bits) in bitmaps)
+        {
+            var key = JournalKeys.Bitmap(Encoding.UTF8.GetBytes(tag), block);
+            state.Put(key, RowOf(BitsOf(state.Get(key)) | bits));
+        }
+    }
+
+    public static void WriteToBlock(ByteWriter block, long place, long number, ReadOnlySpan<byte> id)
+    {
+        block.Byte((byte)(place % BlockPlaces));
+        block.Int64(number);
+        block.Block(id);
+    }
+
     /// <summary>Takes an event out of all its lists.</summary>
     public static void Remove(IStateSpace state, long place, IReadOnlyList<string> tags, bool isInBlock, Removals removals)
     {

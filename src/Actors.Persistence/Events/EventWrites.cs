@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Actors.Persistence.Import;
 using Actors.Replication;
 using Actors.Wire;
 
@@ -23,7 +24,7 @@ internal sealed class EventWrites
     {
         (_context, _state) = (context, context.State);
         _now = context.Timestamp.ToUnixTimeSeconds();
-        _before = JournalCounters.Of(_state).Events;
+        _before = ImportCommand.CountersUnlessImporting(_state).Events;
 
         // The last block is usually in memory. The row that says where the blocks begin never changes, so it is on the disk.
         _hadBlocks = _state.Get(JournalKeys.Block(_before / EventLists.BlockPlaces)) is not null
@@ -91,8 +92,7 @@ internal sealed class EventWrites
     {
         if (_state.Level < JournalMachine.FifthLevel)
             return SharesRows;
-        var isBusy = _now - record.WrittenAt is 0 or 1;
-        return isBusy || events >= EventRows.RunEvents;
+        return record.IsBusyAt(_now) || events >= EventRows.RunEvents;
     }
 
     private void Add(ReadOnlySpan<byte> id, long number, ReadOnlyMemory<byte> record, bool usesRuns)
@@ -102,9 +102,7 @@ internal sealed class EventWrites
         EventRows.Add(_state, id, number, ++_place, record.Span, usesRuns);
         if (SharesRows)
         {
-            _block.Byte((byte)(_place % EventLists.BlockPlaces));
-            _block.Int64(number);
-            _block.Block(id);
+            EventLists.WriteToBlock(_block, _place, number, id);
             List("");
         }
         else

@@ -208,7 +208,7 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
     {
         try
         {
-            return await groups.ReaderAsync(group).ConfigureAwait(false);
+            return await groups.UngatedAsync(group).ConfigureAwait(false);
         }
         catch (ConfigurationException e)
         {

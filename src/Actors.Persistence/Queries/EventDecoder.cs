@@ -1,3 +1,4 @@
+using Actors.Persistence.Import;
 using Akka.Actor;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
@@ -8,7 +9,8 @@ namespace Actors.Persistence;
 internal sealed class EventDecoder(ExtendedActorSystem system, string plugin)
 {
     private readonly PayloadCodec _codec = new(system, serializer: null);        // each stored event names its serializer
-    private readonly EventAdapters _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(plugin);
+    private readonly EventAdapters _adapters =
+        Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(ImportPlans.OwnerOfAdapters(system, plugin));
 
     /// <summary>An adapter may drop the event, or make several of it.</summary>
     public IReadOnlyList<EventEnvelope> Decode(StoredEvent stored, ReadOnlyMemory<byte> content, Offset offset)

@@ -141,7 +141,7 @@ public sealed class ReplicatedReadJournal
             start[group],
             isLive || last is null ? long.MaxValue : last[group],
             isLive ? Topics.OfTag(tag) : null,
-            (journal, after, to) => journal.ReadAllAsync(tag, after, to),
+            new OffsetCheck(tag, start[group]).ReadAllAsync,
             stop));
         long[] reached = [.. start];
         await foreach (var stored in events.ConfigureAwait(false))

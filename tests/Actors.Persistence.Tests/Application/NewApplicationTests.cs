@@ -11,7 +11,6 @@ using Actors.TestKit;
 using Actors.Typed;
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Hosting;
 using Akka.Persistence.Hosting;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;

@@ -14,8 +14,10 @@ internal sealed class Postgres : IDisposable
         Needs.Postgres();
         Run("initdb", "--no-sync", "--no-locale", "--encoding=UTF8", "--auth=trust", "--username=test");
         Start();
-        Database = NpgsqlDataSource.Create($"Host=127.0.0.1;Port={_port};Username=test;Database=postgres");
+        Database = NpgsqlDataSource.Create(ConnectionString);
     }
+
+    public string ConnectionString => $"Host=127.0.0.1;Port={_port};Username=test;Database=postgres";
 
     public NpgsqlDataSource Database { get; }
 

@@ -57,6 +57,7 @@ internal static class Program
             RestoreCommand(args),
             StartCommand(args),
             PersistenceCommand(args),
+            ImportCommand(args),
             ProjectionCommand(args),
             CatchUpCommand(args),
             GrowthCommand(args),
@@ -73,6 +74,7 @@ internal static class Program
             Hidden<FaultOrder, FaultResult>(FaultInjector.Command, FaultInjector.RunAsync),
             Hidden<JournalOrder, JournalResult>(JournalApplication.Command, JournalApplication.RunAsync),
             Hidden<JournalOrder, ProjectionResult>(ProjectionApplication.Command, ProjectionApplication.RunAsync),
+            Hidden<ImportOrder, List<string[]>>(ImportBenchmark.Command, ImportBenchmark.MeasureAsync),
             Hidden<ClientsOrder, double>(ClientsRun.Command, ClientsRun.ServeAsync),
             Hidden<GrowthOrder, GrowthResult>(GrowthNode.Command, GrowthNode.RunAsync),
             Hidden<JournalOrder, bool>(VisitApplication.Command, VisitApplication.RunAsync),
@@ -434,6 +436,15 @@ internal static class Program
             parsed.GetRequiredValue(against), parsed.GetRequiredValue(rounds),
             new JournalOrder(parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup), parsed.GetRequiredValue(entities)),
             report, cancellation));
+    }
+
+    private static Command ImportCommand(string[] args)
+    {
+        var events = Number("--events", "The number of events in PostgreSQL", 5_000_000);
+        var ids = Number("--ids", "The number of persistence ids, each with a snapshot", 10_000);
+        var command = new Command("import", "The rate and memory of an import from SQL, and the length of its switch") { events, ids };
+        return Run(command, args, (parsed, report, cancellation) => ImportBenchmark.RunAsync(
+            new ImportOrder(parsed.GetRequiredValue(events), parsed.GetRequiredValue(ids)), report, cancellation));
     }
 
     private static Command GrowthCommand(string[] args)

@@ -52,6 +52,8 @@ internal static class Needs
 
     public static void Postgres() => RequireOnLinux(Directory.Exists(PostgresFolder), "PostgreSQL (Debian: postgresql)");
 
+    public static void MariaDb() => RequireOnLinux(OnPath("mariadbd"), "MariaDB (Debian: mariadb-server-core)");
+
     public static void Pebble() => RequireOnLinux(OnPath("pebble"), "pebble, as a server of ACME (Debian: pebble)");
 
     public static void Dig() => RequireOnLinux(OnPath("dig"), "dig (Debian: bind9-dnsutils)");

@@ -30,7 +30,8 @@ export function showApplication() {
   if (!application || application === shown)
     return;
   shown = application;
-  part("#application").hidden = application.members.length === 0;
+  part("#application").hidden = application.members.length === 0 && !application.imports;
+  showImports(application.imports ?? []);
   if (application.members.length === 0)
     return;
   const members = withEvicted(application);
@@ -157,6 +158,12 @@ function showTroubles(members) {
   const troubles = new Set(members.map(member => member.trouble).filter(Boolean));
   const namesWith = (/** @type {unknown} */ trouble) => members.filter(member => member.trouble === trouble).map(member => member.name);
   showLines("troubles", [...troubles].map(trouble => `${namesWith(trouble).join(", ")}: ${trouble}`));
+}
+
+/** @param {import("./members.js").Import[]} imports */
+function showImports(imports) {
+  showLines("imports", imports.flatMap(each => each.lines));
+  set(byId("imports"), { "data-tone": imports.some(each => each.trouble || each.state === "diverged") ? "warn" : null });
 }
 
 /** @param {Eviction[]} evictions */

@@ -5,7 +5,8 @@ import { bytes, list } from "./words.js";
 /** @typedef {{ name: string, shards: number, entities: number }} Region */
 /** @typedef {{ name: string, processorSeconds: number, uptimeSeconds: number, memoryBytes: number }} Process */
 /** @typedef {{ member: string, reason: string, at: string, seconds: number, over: boolean, line: string }} Eviction */
-/** @typedef {{ processes: Process[], members: Member[], evictions: Eviction[] }} Application */
+/** @typedef {{ state: string, trouble: string, lines: string[] }} Import */
+/** @typedef {{ processes: Process[], members: Member[], evictions: Eviction[], imports?: Import[] }} Application */
 /**
  * @typedef {object} Member
  * @property {string} name

@@ -191,9 +191,18 @@ internal static class JournalApplication
             return;
         }
 
+        UseSql(akka, order.Provider, order.Connection);
+    }
+
+    public static void UseSql(AkkaConfigurationBuilder akka, string provider, string? connection)
+    {
         foreach (var plugin in (string[])["akka.persistence.journal", "akka.persistence.snapshot-store"])
-            akka.AddHocon($$"""{{plugin}} { plugin = {{plugin}}.sql, sql { provider-name = "{{order.Provider}}", connection-string = "{{order.Connection}}" } }""", HoconAddMode.Prepend);
-        if (order.Provider.StartsWith("SQLite", StringComparison.Ordinal))
+        {
+            var settings = $$"""{ provider-name = "{{provider}}", connection-string = "{{connection}}" }""";
+            akka.AddHocon($"{plugin}.plugin = {plugin}.sql, {plugin}.sql {settings}", HoconAddMode.Prepend);
+        }
+
+        if (provider.StartsWith("SQLite", StringComparison.Ordinal))
             akka.AddHocon("akka.persistence.journal.sql.parallelism = 1", HoconAddMode.Prepend);       // further writers would only wait for SQLite's lock
         akka.AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append);
     }

@@ -1,0 +1,89 @@
+using System.Data.Common;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+
+namespace Actors.Persistence.Import;
+
+/// <summary>An import that the application has asked for.</summary>
+internal sealed class ImportPlan
+{
+    private readonly DbDataSource _database;
+    private readonly bool _readsTagColumn;
+    private volatile bool _isRefused;
+
+    /// <param name="config">The settings before the switch redirects any plugin.</param>
+    /// <exception cref="ConfigurationException">An option is not valid.</exception>
+    public ImportPlan(DbDataSource database, SqlImportOptions options, Config config)
+    {
+        PluginSettings.CheckedGroup($"{nameof(SqlImportOptions)}.{nameof(options.Group)}", options.Group);
+        if (options.RowsPerSecond < 1)
+            throw new ConfigurationException($"{nameof(options.RowsPerSecond)} = {options.RowsPerSecond} is refused: write 1 or more");
+        if (!SqlPlugins.Journals(config).Contains(options.Source.Journal))
+        {
+            throw new ConfigurationException(
+                $"the import finds no journal of Akka.Persistence.Sql at {options.Source.Journal}: "
+                + "keep WithSqlPersistence before it, name another Source, or remove the import after the move");
+        }
+
+        (_database, Options) = (database, options);
+        HasSnapshots = SqlPlugins.SnapshotStores(config).Contains(options.Source.SnapshotStore);
+        ReadJournals = SqlPlugins.ReadJournals(config, options.Source.Journal);
+        _readsTagColumn = ReadJournals.Any(id => "Csv".Equals(config.GetString($"{id}.tag-read-mode"), StringComparison.OrdinalIgnoreCase));
+    }
+
+    public SqlImportOptions Options { get; }
+
+    public bool HasSnapshots { get; }
+
+    /// <summary>The ids of the query plugins that read the source.</summary>
+    public IReadOnlyList<string> ReadJournals { get; }
+
+    /// <summary>Before the import has begun. A journal with data of its own keeps serving it, unless it stands for SQL.</summary>
+    public bool ClosesJournal => Options.Switch || !_isRefused;
+
+    public void Refuse() => _isRefused = true;
+
+    /// <exception cref="ConfigurationException">The settings lack the name of a table or column, or the driver is unknown.</exception>
+    public SqlSource Open(Config config, TimeProvider time)
+    {
+        var ((journal, store), rate) = (Options.Source, new RowRate(Options.RowsPerSecond, time));
+        var events = new SqlEvents(_database, journal, SettingsOf(journal, SqlPlugins.Stock.Journal), _readsTagColumn, rate);
+        var snapshots = HasSnapshots
+            ? new SqlSnapshots(Options.SnapshotDatabase ?? _database, store, SettingsOf(store, SqlPlugins.Stock.SnapshotStore), rate)
+            : null;
+        return new SqlSource(events, snapshots, rate);
+
+        Config SettingsOf(string id, string stock) => config.GetConfig(id).SafeWithFallback(config.GetConfig(stock));
+    }
+}
+
+/// <summary>The imports of the actor system that is about to start.</summary>
+internal sealed class ImportPlans : Setup
+{
+    private readonly List<ImportPlan> _plans = [];
+
+    public static IReadOnlyList<ImportPlan> Of(ActorSystem system) =>
+        system.Settings.Setup.Get<ImportPlans>() is { HasValue: true } setup ? setup.Value._plans : [];
+
+    /// <summary>
+    /// The journal whose event adapters read a plugin's events. One without adapters uses those of the SQL that it replaces.
+    /// </summary>
+    public static string OwnerOfAdapters(ActorSystem system, string plugin)
+    {
+        var config = system.Settings.Config;
+        var hasAdapters = config.GetConfig($"{plugin}.event-adapter-bindings") is { IsEmpty: false } own && own.AsEnumerable().Any();
+        if (hasAdapters || Of(system).Count == 0)
+            return plugin;
+        var group = new PluginSettings(config).GroupOf(plugin);
+        return Of(system).FirstOrDefault(plan => plan.Options.Switch && plan.Options.Group == group)?.Options.Source.Journal ?? plugin;
+    }
+
+    /// <exception cref="ConfigurationException">Another import has the same group.</exception>
+    public void Add(ImportPlan plan)
+    {
+        if (_plans.Exists(other => other.Options.Group == plan.Options.Group))
+            throw new ConfigurationException($"two imports from SQL fill the group '{plan.Options.Group}': give one of them another Group");
+        _plans.Add(plan);
+    }
+}

@@ -1,0 +1,103 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using Actors.Hosting.Monitoring;
+using Actors.Persistence.Import;
+using Akka.Actor;
+using Akka.Hosting;
+using Akka.Persistence;
+using Akka.Persistence.Sql;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Actors.Persistence.Tests;
+
+/// <summary>The move of three nodes, with the call and the settings of the manual.</summary>
+public sealed class ImportClusterTests : IAsyncLifetime
+{
+    private const int Events = 120;
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("actors-import-").FullName;
+    private readonly (int Remote, int Http)[] _ports = [.. Enumerable.Range(0, 3).Select(_ => (Ports.Free(), Ports.Free()))];
+    private readonly IHost?[] _hosts = new IHost?[3];
+
+    private TestDatabase Database => field ??= TestDatabase.Sqlite(Path.Combine(_folder, "sql.db"));
+
+    private IEnumerable<int> Running => Enumerable.Range(0, 3).Where(node => _hosts[node] is not null);
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await Task.WhenAll(Running.ToList().Select(StopAsync));
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact, Gate]
+    public async Task Another_node_continues_the_import_and_the_switch_waits_for_the_last_node_on_SQL()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(node => StartAsync(node, switches: false)));
+        await SqlOf(0).LoadSnapshotAsync("cart");
+        await SqlOf(0).WriteAsync([.. Enumerable.Range(1, Events).Select(number => new Persistent("event", number, "cart"))], after: 0);
+        await Eventually.TrueAsync("the copy has begun", () => Running.Any(node => ReportOf(node) is { Runs: true, Events: > 0 }));
+        var first = Running.First(node => ReportOf(node) is { Runs: true, Events: > 0 });
+        await StopAsync(first);
+        await Eventually.TrueAsync("another node has all", () => Running.Any(node => ReportOf(node) is { Runs: true, Events: Events }));
+
+        await StartAsync(first, switches: true);
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{_ports[Running.First(node => node != first)].Http}") };
+        await Eventually.TrueAsync("the status names a node on SQL", async () =>
+            (await http.GetStringAsync(new Uri("/v1/application", UriKind.Relative))).Contains("still uses SQL", StringComparison.Ordinal));
+        await SqlOf(Running.First(node => node != first)).WriteAsync([new Persistent("last", Events + 1, "cart")], after: Events);
+
+        await Task.WhenAll(Running.ToList().Select(StopAsync));
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(node => StartAsync(node, switches: true)));
+        await Eventually.TrueAsync("the journal has switched", () => ReportOf(0).State == ImportStates.Switched);
+        Assert.Equal(Events + 1, (await SqlOf(0).ReplayAsync("cart", 1, long.MaxValue, long.MaxValue)).Events.Count);
+        using var verified = await http.PostAsync(new Uri("/v1/journals/persistence/verify", UriKind.Relative), null);
+        var sides = await verified.Content.ReadFromJsonAsync<JsonElement>();
+        Assert.Equal(Events + 1, sides.GetProperty("sql").GetProperty("events").GetInt32());
+        Assert.Equal($"{sides.GetProperty("sql")}", $"{sides.GetProperty("journal")}");
+        using var unknown = await http.PostAsync(new Uri("/v1/journals/other/verify", UriKind.Relative), null);
+        Assert.Equal(HttpStatusCode.NotFound, unknown.StatusCode);
+    }
+
+    private ActorSystem SystemOf(int node) => _hosts[node]!.Services.GetRequiredService<ActorSystem>();
+
+    private ImportReport ReportOf(int node) => SqlImports.Of(SystemOf(node)).Report().Imports.Single();
+
+    private PluginClient SqlOf(int node) => new(SystemOf(node), SqlPlugins.Stock, CancellationToken.None);
+
+    private async Task StartAsync(int node, bool switches)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>
+        {
+            ["Actors:Cluster"] = "shop",
+            ["Actors:Node"] = $"n{node + 1}",
+            ["Actors:DataDirectory"] = Path.Combine(_folder, $"n{node + 1}"),
+            ["Actors:Address"] = $"127.0.0.1:{_ports[node].Remote}",
+            ["Actors:Http:Port"] = $"{_ports[node].Http}",
+        });
+        foreach (var (index, ports) in _ports.Index())
+        {
+            builder.Configuration[$"Actors:Seeds:{index}"] = $"127.0.0.1:{ports.Remote}";
+            builder.Configuration[$"Actors:InitialNodes:{index}"] = $"n{index + 1}";
+        }
+
+        var options = new SqlImportOptions { Switch = switches, RowsPerSecond = 40 };
+        builder.Services.AddReplication(builder.Configuration, actors => actors.ImportFromSql(Database.Source, options));
+        builder.Services.AddAkka("shop", akka => akka
+            .AddHocon($"akka.loglevel = OFF\n{Database.Hocon()}", HoconAddMode.Prepend)
+            .AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append));
+        await (_hosts[node] = builder.Build()).StartAsync();
+    }
+
+    private async Task StopAsync(int node)
+    {
+        using var host = _hosts[node]!;
+        _hosts[node] = null;
+        await host.StopAsync();
+    }
+}

@@ -1,0 +1,180 @@
+using Actors.Hosting.Monitoring;
+using Actors.Persistence.Import;
+using Actors.Persistence.Projections;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Persistence;
+using Akka.Persistence.Query;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Actors.Persistence.Tests;
+
+/// <summary>The move of an application: following, the switch, and the time after it.</summary>
+public sealed class ImportSwitchTests : SqlNode
+{
+    private const string Timeout = "akka.persistence.journal.replicated.timeout";
+
+    private static readonly SqlImportOptions Follow = new();
+    private static readonly SqlImportOptions Switch = new() { Switch = true };
+
+    [Fact, Gate]
+    public async Task A_reader_continues_from_its_SQL_offset_although_the_newest_rows_were_removed()
+    {
+        await FillAsync("book", 100);
+        await Database.ExecuteAsync("DELETE FROM journal WHERE sequence_number > 10");
+        await StartAsync(Switch);
+        var reader = QueriesOf<IAllEventsQuery>().AllEvents(Offset.Sequence(100)).RunWith(Sink.First<EventEnvelope>(), Sys.Materializer());
+        await WriteAsync(Sql, "book", 11, 1, "new");
+        Assert.Equal("new 11", (await reader.WaitAsync(Limit)).Event);
+    }
+
+    [Fact, Gate]
+    public async Task The_import_follows_the_application_and_holds_back_projections_until_the_switch()
+    {
+        var seen = new Seen();
+        Services = services => services.AddSingleton(seen);
+        await FillAsync("cart", 3);
+        Features = akka => akka.WithProjection<Recorder>("recorder", Projections.Source.All);
+        await StartAsync(Follow, $"{Timeout} = 1 s");
+        await WriteAsync(Sql, "cart", 4, 2);
+        await Eventually.TrueAsync(
+            "the import has followed", () => Report is { State: ImportStates.Ready, Events: 5, LagSeconds: not null });
+        Assert.Empty(seen);
+        Assert.Equal(PersistenceHealthStatus.Healthy, (await HealthAsync()).Status);
+
+        await Client(Sql).DeleteEventsAsync("cart", 1);
+        await StartAsync(Switch);
+        await Eventually.TrueAsync("the projection has the events", () => seen.Count == 4);
+        Assert.Equal(["2: cart 2", "3: cart 3", "4: cart 4", "5: cart 5"], seen);
+    }
+
+    [Fact, Gate]
+    public async Task A_journal_that_has_not_switched_serves_no_recovery_and_no_write_also_without_the_call()
+    {
+        await FillAsync("cart", 3);
+        await StartAsync(Follow);
+        await Eventually.TrueAsync("the events are copied", () => Report.Events == 3);
+        await StartAsync(import: null, $"{Timeout} = 5 s");
+        await Eventually.TrueAsync("the journal answers", async () => (await HealthAsync()).Status is PersistenceHealthStatus.Healthy);
+        Task[] requests =
+            [Client(JournalPlugins.Replicated).ReplayAsync("cart", 1, 9, 9), WriteAsync(JournalPlugins.Replicated, "new", 1, 1)];
+        foreach (var request in requests)
+            Assert.Contains(ImportCommand.Importing, (await Assert.ThrowsAsync<InvalidOperationException>(() => request)).Message);
+    }
+
+    [Fact, Gate]
+    public async Task After_the_switch_a_start_needs_no_database_and_an_emptied_one_changes_nothing()
+    {
+        await FillAsync("cart", 3);
+        await StartAsync(Switch);
+        await ReachAsync(ImportStates.Switched);
+        await Database.ExecuteAsync("DELETE FROM journal");
+        await StartAsync(Switch);
+        await ReachAsync(ImportStates.Switched);
+        var state = await (await TargetAsync()).StateAsync();
+        Assert.False(await new SqlWatch(OpenSql(), TimeProvider.System).HasWritesAsync(state, default));
+
+        Database = TestDatabase.Sqlite(Path.Combine(Folder, "missing", "sql.db"));
+        await StartAsync(Switch);
+        await WriteAsync(Sql, "cart", 4, 1);
+        Assert.Equal(4, (await Client(JournalPlugins.Replicated).ReplayAsync("cart", 1, 9, 9)).Events.Count);
+        await ShowAsync("the database cannot be read");
+    }
+
+    [Theory, Gate]
+    [InlineData("INSERT INTO journal (deleted, persistence_id, sequence_number, created, message) VALUES (0, 'cart', 4, 1, X'00')")]
+    [InlineData("UPDATE journal SET deleted = 1 WHERE sequence_number = 1")]
+    [InlineData("INSERT INTO snapshot (persistence_id, sequence_number, created) VALUES ('cart', 3, 3000000000000000000)")]
+    public async Task A_write_to_SQL_after_the_switch_raises_the_alarm(string write)
+    {
+        await FillAsync("cart", 3);
+        await StartAsync(Switch);
+        await Client(Sql).ReplayAsync("cart", 1, 9, 9);
+        await Database.ExecuteAsync(write);
+        await StartAsync(Switch);
+        await ReachAsync(ImportStates.Diverged);
+        Assert.Equal("cart 1, cart 2, cart 3", await TextsAsync(Queries.CurrentAllEvents(Offset.NoOffset())));
+    }
+
+    [Fact, Gate]
+    public async Task The_switch_waits_for_a_member_that_uses_SQL_or_does_not_say()
+    {
+        const string Member = "akka { loglevel = OFF, actor.provider = cluster, remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 } }";
+        await FillAsync("cart", 3);
+        await StartAsync(import: null);
+        var other = ActorSystem.Create("test", $"{Member}\nakka.cluster.roles = [web]");
+        try
+        {
+            Assert.Equal("this node has not joined the Akka cluster yet", await SwitchGuard.FindObstacleAsync(other, Switch));
+            await Cluster.Get(other).JoinAsync(Cluster.Get(Sys).SelfAddress);
+            await Eventually.TrueAsync("the member is known", () => Cluster.Get(Sys).State.Members.Count == 2);
+            Assert.Contains("does not say whether it uses SQL", await SwitchGuard.FindObstacleAsync(Sys, Switch));
+            Assert.Null(await SwitchGuard.FindObstacleAsync(Sys, new SqlImportOptions { RolesWithoutSql = ["web"] }));
+            Assert.Equal([Sql.Journal, Sql.SnapshotStore], (await ProcessReports.OwnAsync(Sys)).Sql!.Plugins);
+        }
+        finally
+        {
+            await other.Terminate();
+        }
+    }
+
+    [Fact, Gate]
+    public async Task Verify_names_a_row_that_was_changed_in_place_and_the_import_then_mends_it()
+    {
+        await FillAsync("cart", 5);
+        await StartAsync(Follow);
+        await Eventually.TrueAsync("all is compared", async () => (await (await TargetAsync()).StateAsync()).Compared == 5);
+        await Database.ExecuteAsync("UPDATE journal SET message = X'00' WHERE sequence_number IN (3, 4)");
+        var found = await VerifyAsync();
+        Assert.Equal(("event 3 of 'cart' at offset 3 has other bytes in the journal", 5), (found.Difference, found.Journal.Events));
+        Assert.NotEqual(found.Sql.Hash, found.Journal.Hash);
+
+        await StartAsync(Switch);
+        await ReachAsync(ImportStates.Switched);
+        await Client(Sql).DeleteEventsAsync("cart", 2);
+        var mended = await VerifyAsync();
+        Assert.Equal((mended.Sql, null, 3), (mended.Journal, mended.Difference, mended.Sql.Events));
+    }
+
+    [Fact, Gate]
+    public async Task A_second_SQL_journal_is_named_and_can_have_its_own_import()
+    {
+        var sharding = new JournalPlugins("akka.persistence.journal.sharding", Sql.SnapshotStore + "-none");
+        var other = TestDatabase.Sqlite(Path.Combine(Folder, "sharding.db"));
+        var settings = $$"""
+            {{sharding.Journal}} { class = "Akka.Persistence.Sql.Journal.SqlWriteJournal, Akka.Persistence.Sql" }
+            {{sharding.Journal}} { table-mapping = default, connection-string = "{{other.ConnectionString.Escaped()}}" }
+            """;
+        var first = Database;
+        Database = other;
+        await FillAsync("shard", 2);
+        Database = first;
+        await FillAsync("cart", 3);
+        await StartAsync(Follow, settings);
+        await ShowAsync($"{sharding.Journal} is another SQL journal");
+
+        Features = akka => akka.WithSqlImport(other.Source, new() { Switch = true, Source = sharding, Group = "persistence.sharding" });
+        await StartAsync(Switch, settings);
+        var remembered = Client(sharding with { SnapshotStore = Sql.SnapshotStore });
+        Assert.Equal(
+            (2, 0), ((await remembered.ReplayAsync("shard", 1, 9, 9)).Highest, (await Client(Sql).ReplayAsync("shard", 1, 9, 9)).Highest));
+    }
+
+    private Task<PersistenceHealthCheckResult> HealthAsync() =>
+        PersistenceGroups.Of(Sys).DataOf(JournalPlugins.Replicated.Journal).CheckHealthAsync(default);
+
+    private SqlSource OpenSql() => ImportPlans.Of(Sys)[0].Open(Sys.Settings.Config, TimeProvider.System);
+
+    public sealed class Seen : System.Collections.Concurrent.ConcurrentQueue<string>;
+
+    public sealed class Recorder(Seen seen) : AtLeastOnceProjection
+    {
+        protected override Task HandleAsync(EventEnvelope envelope, CancellationToken cancellation)
+        {
+            seen.Enqueue($"{((Sequence)envelope.Offset).Value}: {envelope.Event}");
+            return Task.CompletedTask;
+        }
+    }
+}

@@ -1,0 +1,53 @@
+using Actors.Hosting.Journals;
+using Actors.Hosting.Monitoring;
+using Actors.Persistence.Import;
+using Akka.Cluster;
+using Akka.Hosting;
+using Akka.Persistence.Query;
+
+namespace Actors.Persistence.Tests;
+
+/// <summary>The base of tests whose node uses Akka.Persistence.Sql, and may import it.</summary>
+public abstract class SqlNode : JournalNode
+{
+    private protected TestDatabase Database
+    {
+        get => field ??= TestDatabase.Sqlite(Path.Combine(Folder, "sql.db"));
+        set;
+    }
+
+    /// <summary>What the next start adds after the import.</summary>
+    protected Action<AkkaConfigurationBuilder> Features { get; set; } = _ => { };
+
+    private protected ImportReport Report => SqlImports.Of(Sys).Report().Imports.Single();
+
+    /// <summary>The queries that the application has, by the id of the SQL plugin.</summary>
+    protected T QueriesOf<T>() where T : IReadJournal => PersistenceQuery.Get(Sys).ReadJournalFor<T>("akka.persistence.query.journal.sql");
+
+    /// <param name="import">Null for a start without an import.</param>
+    protected async Task StartAsync(SqlImportOptions? import, string settings = "", bool joins = true)
+    {
+        More = akka => Features(import is null ? akka : akka.WithSqlImport(Database.Source, import));
+        await StartAsync(settings: $"{Database.Hocon()}\n{settings}");
+        if (joins)
+            await Cluster.Get(Sys).JoinAsync(Cluster.Get(Sys).SelfAddress);
+    }
+
+    private protected Task ReachAsync(string state) => Eventually.TrueAsync($"the import is {state}", () => Report.State == state);
+
+    protected Task ShowAsync(string text) =>
+        Eventually.TrueAsync($"the import shows '{text}'", () => Report.Lines.Any(line => line.Contains(text, StringComparison.Ordinal)));
+
+    private protected Task<ImportVerification> VerifyAsync() => SqlImports.Of(Sys).Find(PluginSettings.FirstGroup)!.VerifyAsync(default);
+
+    /// <summary>Lets the plugins create their tables, and writes events such as "cart 1".</summary>
+    protected async Task FillAsync(string id, int events, string settings = "")
+    {
+        await StartAsync(import: null, settings, joins: false);
+        await Client(Sql).LoadSnapshotAsync(id);
+        await WriteAsync(Sql, id, 1, events);
+    }
+
+    private protected async Task<ImportTarget> TargetAsync() =>
+        new(await PersistenceGroups.Of(Sys).DataOf(JournalPlugins.Replicated.Journal).Known!.UngatedAsync(0));
+}

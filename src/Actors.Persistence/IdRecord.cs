@@ -38,9 +38,6 @@ internal readonly record struct IdRecord(long Highest, long Deleted, long Remove
     /// <summary>The record of an id that continues with the event <paramref name="next"/>. Without earlier events, reads and deletions begin there.</summary>
     public IdRecord ContinuedAt(long next) => Removed == Highest ? new IdRecord(next - 1, next - 1, next - 1, Snapshot) : this with { Highest = next - 1 };
 
-    /// <summary>True when the id had an event in this second of log time, or in the one before.</summary>
-    public bool IsBusyAt(long now) => now - WrittenAt is 0 or 1;
-
     public void Save(IStateSpace state, ReadOnlySpan<byte> id, bool isImport = false)
     {
         var writer = new ByteWriter(40);

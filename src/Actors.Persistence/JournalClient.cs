@@ -265,6 +265,18 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     public async Task<bool> GivesPlacesAboveAsync(long place) =>
         await PresentAsync().ConfigureAwait(false) >= Math.Max(place, JournalMachine.RestoredFrom);
 
+    /// <summary>The last place of all events. Null when the replica that answers lags, as it may in a lossy group.</summary>
+    public async Task<long?> LastPlaceAsync()
+    {
+        var (nothing, query) = (Begin(JournalRequest.Skip, ""), Begin(JournalRequest.ReadAll, ""));
+        nothing.Int64(0);
+        query.Int64(0);
+        query.Int64(0);
+        var committed = await AskAsync(left => group.SubmitAsync(nothing.Memory, timeout: left), isRead: true).ConfigureAwait(false);
+        var read = await AskAsync(left => group.QueryAsync(query.Memory, timeout: left), isRead: true).ConfigureAwait(false);
+        return read.Index >= committed.Index ? new ByteReader(read.Payload).Int64() : null;
+    }
+
     private static EventPage ReadPage(string id, ref ByteReader page)
     {
         var (next, events) = (page.Int64(), new List<StoredEvent>());

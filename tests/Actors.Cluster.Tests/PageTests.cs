@@ -50,6 +50,7 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
         await Expect(page.Locator("#members tbody tr")).ToHaveCountAsync(5 + 30);
         await Expect(page.Locator("#members tbody tr").Nth(1)).ToContainTextAsync("suspected");
         await Expect(page.Locator("#evictions")).ToContainTextAsync("n2 was evicted");
+        await Expect(page.Locator("#imports")).ToHaveTextAsync("the import of <b>sql</b>: ready for the switch");
         Assert.True(await page.Locator("#members").EvaluateAsync<bool>("box => box.scrollWidth <= box.clientWidth"));
     }
 

@@ -11,13 +11,14 @@
   const processes = names.map(name => ({ name, processorSeconds: 9, uptimeSeconds: 60, memoryBytes: 312e6 }));
   const line = "n2 was evicted, because it was silent. Its entities were away for 4.2 s.";
   const evictions = [{ member: "n2", reason: "silent", at: new Date().toISOString(), seconds: 4.2, over: true, line }];
+  const imports = [{ state: "ready", trouble: "", lines: ["the import of <b>sql</b>: ready for the switch"] }];
   const groups = ["default", "persistence"];
   const replicas = nodes.map(node => ({ node, role: node === "n1" ? "primary" : "backup", lastIndex: 1 }));
   const events = [
     ["nodes", nodes.map(name => ({ name, pid: 1, http: "", reachable: true }))],
     ["groups", groups],
     ...groups.map(name => ["group", { name, protocol: "primary-backup", entriesPerSecond: 0, nodes, members: replicas }]),
-    ["application", { processes, members, evictions }],
+    ["application", { processes, members, evictions, imports }],
   ];
   return events.map(([name, data]) => `event: ${name}\ndata: ${JSON.stringify(data)}\n\n`).join("");
 })();

@@ -8,6 +8,9 @@ internal sealed class HeldGroup(IReplicatedGroup group, Task release) : TimeProv
 {
     public GroupId Id => group.Id;
 
+    /// <summary>Another replica that answers the queries.</summary>
+    public IReplicatedGroup? Reader { get; set; }
+
     /// <returns>For each item, whether its write has succeeded.</returns>
     public static Task<bool[]> TogetherAsync<T>(IReplicatedGroup group, IEnumerable<T> items, Func<JournalClient, T, Task> write) =>
         Task.Run(async () =>
@@ -32,7 +35,7 @@ internal sealed class HeldGroup(IReplicatedGroup group, Task release) : TimeProv
     }
 
     public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
-        group.QueryAsync(query, mode, timeout);
+        (Reader ?? group).QueryAsync(query, mode, timeout);
 
     public IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) =>
         group.WatchAsync(prefix, after, cancellation);

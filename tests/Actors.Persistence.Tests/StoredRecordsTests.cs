@@ -135,6 +135,7 @@ public sealed class StoredRecordsTests
         await writer.SubmitAsync(ImportStep.Beat);
         await writer.SwitchAsync(new SqlTotals(1, 2, 3));
         await writer.SubmitAsync(ImportStep.Doubt, 5);
+        await writer.SubmitAsync(ImportStep.Diverge);
         var byType = new Wire.ByteWriter();
         PayloadCodec.WritePayloadHeader(byType, id: null, "Type", "json");
         return [.. Records("journal with an import", group), Line("header of a payload without a serializer's id", byType.Written)];

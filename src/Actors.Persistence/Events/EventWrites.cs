@@ -92,7 +92,8 @@ internal sealed class EventWrites
     {
         if (_state.Level < JournalMachine.FifthLevel)
             return SharesRows;
-        return record.IsBusyAt(_now) || events >= EventRows.RunEvents;
+        var isBusy = _now - record.WrittenAt is 0 or 1;
+        return isBusy || events >= EventRows.RunEvents;
     }
 
     private void Add(ReadOnlySpan<byte> id, long number, ReadOnlyMemory<byte> record, bool usesRuns)

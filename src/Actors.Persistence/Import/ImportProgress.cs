@@ -17,7 +17,7 @@ internal sealed class ImportProgress(SqlImportOptions options, IReadOnlyList<str
 
     private readonly Lock _lock = new();
     private volatile string _trouble = "";
-    private volatile bool _isDiverged;
+    private bool _hasLoggedDivergence;
     private long _caughtUpAt;       // timestamps; 0 before the first time
     private long _scannedAt;
 
@@ -90,23 +90,29 @@ internal sealed class ImportProgress(SqlImportOptions options, IReadOnlyList<str
         _trouble = line;
     }
 
-    public void Switched(bool isDiverged)
+    /// <summary>The node has looked for writes after the switch.</summary>
+    public void Watched()
     {
-        if (isDiverged && !_isDiverged)
+        if (State.HasDiverged && !_hasLoggedDivergence)
+        {
             log.Error("{0}: {1}", Subject, Diverged);
-        _isDiverged = isDiverged;
+            _hasLoggedDivergence = true;
+        }
+
         _trouble = options.Switch ? "" : "a node still uses SQL after the switch: start it with Switch = true";
     }
 
     /// <param name="runs">True when this node owns the import.</param>
-    public ImportReport Report(bool runs)
+    public ImportReport Report(string node, bool runs)
     {
         var (state, trouble) = (State, _trouble);
         runs &= state.Phase is ImportPhase.Importing;
         double? lag = runs && _caughtUpAt != 0 ? Math.Round(time.GetElapsedTime(_caughtUpAt).TotalSeconds, 1) : null;
         var (word, line) = Describe(state, lag);
-        string[] lines = [$"{Subject}: {line}", .. trouble.Length > 0 ? [$"{Subject} fails: {trouble}"] : (string[])[], .. Warnings];
-        return new ImportReport(options.Group, word, runs, state.Events, lag, trouble, lines);
+        List<string> lines = [runs ? $"{Subject} on {node}: {line}" : $"{Subject}: {line}"];
+        if (trouble.Length > 0)
+            lines.Add($"{Subject} {(state.Phase is ImportPhase.None ? "cannot begin yet" : "fails")}: {trouble}");
+        return new ImportReport(options.Group, word, runs, state.Events, lag, trouble, [.. lines, .. Warnings]);
     }
 
     private string Subject => $"the import of {options.Source.Journal}";
@@ -116,12 +122,14 @@ internal sealed class ImportProgress(SqlImportOptions options, IReadOnlyList<str
     private (string Word, string Line) Describe(ImportState state, double? lag)
     {
         var events = Invariant($"{state.Events:n0} events");
-        if (_isDiverged)
+        if (state.HasDiverged)
             return (ImportStates.Diverged, Diverged);
         if (state.Phase is ImportPhase.Switched)
             return (ImportStates.Switched, $"switched, with {events}");
         if (options.Switch)
             return (ImportStates.Switching, Obstacle is { } obstacle ? $"the switch waits, because {obstacle}" : $"switching, {events}");
+        if (state.Phase is ImportPhase.None)
+            return (ImportStates.Copying, "it begins when all nodes run");
         if (lag is null)
             return (ImportStates.Copying, Invariant($"copying, {Percent(state.Copied, End)} %, {events}"));
         var behind = Invariant($"{events}, lag {lag:0.0} s");

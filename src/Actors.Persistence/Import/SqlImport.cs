@@ -16,6 +16,7 @@ internal sealed class SqlImport
 
     private static readonly TimeSpan BeatPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan WatchPause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(5);
 
     /// <summary>The copy stays this far behind the database. Most open transactions commit meanwhile, and so need no scan.</summary>
@@ -39,7 +40,7 @@ internal sealed class SqlImport
     {
         (_system, _plan, _groups, _log) = (system, plan, groups, Logging.GetLogger(system, typeof(SqlImport)));
         _sql = plan.Open(system.Settings.Config, _time);
-        Node = IHostedNode.Of(system).Node.Id is { IsNone: false } node ? node.Value : "client";
+        Node = IHostedNode.Of(system).Node.Id is { IsNone: false } node ? node.Value : "a client node";
         _progress = new ImportProgress(plan.Options, otherJournals, _time, _log);
         _watch = new SqlWatch(_sql, _time);
         (_retries, _scans) =
@@ -48,7 +49,7 @@ internal sealed class SqlImport
 
     public string Node { get; }
 
-    public ImportReport Report() => _progress.Report(runs: Volatile.Read(ref _token) != 0);
+    public ImportReport Report() => _progress.Report(Node, runs: Volatile.Read(ref _token) != 0);
 
     public void Start(Jobs jobs)
     {
@@ -126,10 +127,21 @@ internal sealed class SqlImport
 
         Volatile.Write(ref _token, 0);
         if (state.Phase is ImportPhase.Switched)
-            _progress.Switched(isDiverged: await _watch.HasWritesAsync(state, stop).ConfigureAwait(false));
-        else
-            _progress.Succeed();
-        await Task.Delay(state.Phase is ImportPhase.Switched ? Silence : BeatPause, _time, stop).ConfigureAwait(false);
+        {
+            await WatchAsync(journal, state, stop).ConfigureAwait(false);
+            return;
+        }
+
+        _progress.Succeed();
+        await Task.Delay(BeatPause, _time, stop).ConfigureAwait(false);
+    }
+
+    private async Task WatchAsync(ImportTarget journal, ImportState state, CancellationToken stop)
+    {
+        if (!state.HasDiverged && await _watch.HasWritesAsync(state, stop).ConfigureAwait(false))
+            _progress.State = await new ImportWriter(journal.Client, token: 0).SubmitAsync(ImportStep.Diverge).ConfigureAwait(false);
+        _progress.Watched();
+        await Task.Delay(WatchPause, _time, stop).ConfigureAwait(false);
     }
 
     private bool MayClaim(ImportState state)

@@ -4,18 +4,17 @@ namespace Actors.Persistence.Import;
 internal sealed class SqlWatch(SqlSource sql, TimeProvider time)
 {
     private readonly Pacing _scans = new(time, TimeSpan.FromSeconds(5), factor: 200);
-    private bool _hasWrites;
 
     public async Task<bool> HasWritesAsync(ImportState state, CancellationToken stop)
     {
-        _hasWrites = _hasWrites || await sql.Events.EndAsync(stop).ConfigureAwait(false) > state.Copied;
-        if (!_hasWrites && _scans.IsDue)
-        {
-            var start = time.GetTimestamp();
-            _hasWrites = (await sql.TotalsAsync(stop).ConfigureAwait(false)).Exceeds(state.AtSwitch);
-            _scans.Done(start);
-        }
-
-        return _hasWrites;
+        if (await sql.Events.EndAsync(stop).ConfigureAwait(false) > state.Copied)
+            return true;
+        if (!_scans.IsDue)
+            return false;
+        var start = time.GetTimestamp();
+        if ((await sql.TotalsAsync(stop).ConfigureAwait(false)).Exceeds(state.AtSwitch))
+            return true;
+        _scans.Done(start);
+        return false;
     }
 }

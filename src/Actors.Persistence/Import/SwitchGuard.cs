@@ -24,18 +24,20 @@ internal static class SwitchGuard
             ? host.Node.Nodes.Where(node => !host.Peers.HasClosed(node)).Select(host.Peers.Find).OfType<Address>()
             : [];
         var others = members.Union(nodes).Except([((ExtendedActorSystem)system).Provider.DefaultAddress]);
-        var obstacles = await Task.WhenAll(others.Select(ObstacleAtAsync)).ConfigureAwait(false);
-        return obstacles.OfType<string>().Order(StringComparer.Ordinal).FirstOrDefault();
+        var answers = await Task.WhenAll(others.Select(AskAsync)).ConfigureAwait(false);
+        if (NamesOf(answers.Where(answer => answer.Sql?.Plugins.Any(IsSource) is true)) is { Length: > 0 } onSql)
+            return $"SQL is still in use on {onSql}: stop all nodes, and start them with Switch = true";
+        return NamesOf(answers.Where(answer => answer.Sql is null && members.Contains(answer.At))) is { Length: > 0 } silent
+            ? $"it is unknown whether SQL is in use on {silent}: stop what does not answer, or set RolesWithoutSql"
+            : null;
 
-        async Task<string?> ObstacleAtAsync(Address address)
-        {
-            var (name, sql) =
-                (MemberNames.Of(system, address), (await ProcessReports.AskAsync(system, address).ConfigureAwait(false))?.Sql);
-            if (sql is null)
-                return members.Contains(address) ? $"{name} does not say whether it uses SQL: stop it, or set RolesWithoutSql" : null;
-            var usesSource = sql.Plugins.Contains(options.Source.Journal) || sql.Plugins.Contains(options.Source.SnapshotStore);
-            return usesSource ? $"{name} still uses SQL: stop it, and start it with Switch = true" : null;
-        }
+        bool IsSource(string plugin) => plugin == options.Source.Journal || plugin == options.Source.SnapshotStore;
+
+        async Task<(Address At, SqlReport? Sql)> AskAsync(Address address) =>
+            (address, (await ProcessReports.AskAsync(system, address).ConfigureAwait(false))?.Sql);
+
+        string NamesOf(IEnumerable<(Address At, SqlReport? Sql)> some) =>
+            string.Join(", ", some.Select(answer => MemberNames.Of(system, answer.At)).Order(StringComparer.Ordinal));
     }
 
     private static bool IsUp(Member member) => member.Status is MemberStatus.Up or MemberStatus.WeaklyUp;

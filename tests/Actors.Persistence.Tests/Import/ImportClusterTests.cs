@@ -48,7 +48,8 @@ public sealed class ImportClusterTests : IAsyncLifetime
         await StartAsync(first, switches: true);
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{_ports[Running.First(node => node != first)].Http}") };
         await Eventually.TrueAsync("the status names a node on SQL", async () =>
-            (await http.GetStringAsync(new Uri("/v1/application", UriKind.Relative))).Contains("still uses SQL", StringComparison.Ordinal));
+            (await http.GetStringAsync(new Uri("/v1/application", UriKind.Relative))).Contains(
+                "SQL is still in use on", StringComparison.Ordinal));
         await SqlOf(Running.First(node => node != first)).WriteAsync([new Persistent("last", Events + 1, "cart")], after: Events);
 
         await Task.WhenAll(Running.ToList().Select(StopAsync));

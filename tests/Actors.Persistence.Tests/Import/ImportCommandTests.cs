@@ -59,7 +59,6 @@ public sealed class ImportCommandTests
         var (random, expected) = (new Random(seed), new List<Row>());
         string[] ids = ["a", "b", "c"], tags = ["", "red", "blue"];
         _group.RaiseLevel(JournalMachine.SixthLevel);
-        _group.Step = TimeSpan.FromMilliseconds(random.Next(2) * 3_000);
         await _owner.ClaimAsync(switches: false);
         for (var step = 0; step < 300; step++)
         {

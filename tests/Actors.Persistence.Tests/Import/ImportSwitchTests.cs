@@ -87,7 +87,7 @@ public sealed class ImportSwitchTests : SqlNode
     [InlineData("INSERT INTO journal (deleted, persistence_id, sequence_number, created, message) VALUES (0, 'cart', 4, 1, X'00')")]
     [InlineData("UPDATE journal SET deleted = 1 WHERE sequence_number = 1")]
     [InlineData("INSERT INTO snapshot (persistence_id, sequence_number, created) VALUES ('cart', 3, 3000000000000000000)")]
-    public async Task A_write_to_SQL_after_the_switch_raises_the_alarm(string write)
+    public async Task A_write_to_SQL_after_the_switch_raises_an_alarm_that_outlives_the_database(string write)
     {
         await FillAsync("cart", 3);
         await StartAsync(Switch);
@@ -95,11 +95,14 @@ public sealed class ImportSwitchTests : SqlNode
         await Database.ExecuteAsync(write);
         await StartAsync(Switch);
         await ReachAsync(ImportStates.Diverged);
+        Database = TestDatabase.Sqlite(Path.Combine(Folder, "missing", "sql.db"));
+        await StartAsync(Switch);
+        await ReachAsync(ImportStates.Diverged);
         Assert.Equal("cart 1, cart 2, cart 3", await TextsAsync(Queries.CurrentAllEvents(Offset.NoOffset())));
     }
 
     [Fact, Gate]
-    public async Task The_switch_waits_for_a_member_that_uses_SQL_or_does_not_say()
+    public async Task The_switch_waits_for_a_member_that_does_not_say_whether_it_uses_SQL()
     {
         const string Member = "akka { loglevel = OFF, actor.provider = cluster, remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 } }";
         await FillAsync("cart", 3);
@@ -110,7 +113,7 @@ public sealed class ImportSwitchTests : SqlNode
             Assert.Equal("this node has not joined the Akka cluster yet", await SwitchGuard.FindObstacleAsync(other, Switch));
             await Cluster.Get(other).JoinAsync(Cluster.Get(Sys).SelfAddress);
             await Eventually.TrueAsync("the member is known", () => Cluster.Get(Sys).State.Members.Count == 2);
-            Assert.Contains("does not say whether it uses SQL", await SwitchGuard.FindObstacleAsync(Sys, Switch));
+            Assert.Contains("it is unknown whether SQL is in use on 127.0.0.1:", await SwitchGuard.FindObstacleAsync(Sys, Switch));
             Assert.Null(await SwitchGuard.FindObstacleAsync(Sys, new SqlImportOptions { RolesWithoutSql = ["web"] }));
             Assert.Equal([Sql.Journal, Sql.SnapshotStore], (await ProcessReports.OwnAsync(Sys)).Sql!.Plugins);
         }

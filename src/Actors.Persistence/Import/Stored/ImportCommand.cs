@@ -15,6 +15,9 @@ internal enum ImportStep : byte
     /// <summary>Lets the comparison begin again at a place. Anybody may send it, and the owner then starts anew.</summary>
     Doubt = 3,
 
+    /// <summary>Notes a write to the database after the switch, so that the alarm outlives a restart. Anybody may send it.</summary>
+    Diverge = 4,
+
     PutEvent = 10,
     RemoveEvent = 11,
     RaiseHighest = 12,
@@ -61,7 +64,10 @@ internal static class ImportCommand
             case ImportStep.Doubt when import.Phase is ImportPhase.Importing:
                 (import with { Owner = 0, Compared = Math.Min(import.Compared, reader.Int64()), HasComparedSnapshots = false }).Save(state);
                 break;
-            case ImportStep.Claim or ImportStep.Beat or ImportStep.Doubt:
+            case ImportStep.Diverge when import.Phase is ImportPhase.Switched:
+                (import with { HasDiverged = true }).Save(state);
+                break;
+            case ImportStep.Claim or ImportStep.Beat or ImportStep.Doubt or ImportStep.Diverge:
                 break;
             case var _ when isOwner:
                 ApplySteps(first, ref reader, context, import);

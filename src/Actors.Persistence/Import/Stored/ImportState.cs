@@ -66,6 +66,9 @@ internal record struct ImportState
 
     public SqlTotals AtSwitch { get; set; }
 
+    /// <summary>True when a node has seen a write to the database after the switch.</summary>
+    public bool HasDiverged { get; set; }
+
     public static ImportState Of(IStateReader state)
     {
         var reader = new ByteReader(state.Get(JournalKeys.ImportState));
@@ -98,6 +101,7 @@ internal record struct ImportState
         Phase = phase,
         OwnerSwitches = reader.Bool(),
         HasComparedSnapshots = reader.Bool(),
+        HasDiverged = reader.Bool(),
         Owner = reader.Int64(),
         Beats = reader.Int64(),
         Copied = reader.Int64(),
@@ -112,6 +116,7 @@ internal record struct ImportState
     {
         writer.Bool(OwnerSwitches);
         writer.Bool(HasComparedSnapshots);
+        writer.Bool(HasDiverged);
         foreach (var number in (ReadOnlySpan<long>)[Owner, Beats, Copied, Compared, Events, IdsWithNumbers, IdsWithSnapshots])
             writer.Int64(number);
         AtSwitch.Write(writer);

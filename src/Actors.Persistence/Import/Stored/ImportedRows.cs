@@ -8,7 +8,7 @@ namespace Actors.Persistence.Import;
 internal sealed class ImportedRows(ApplyContext context)
 {
     private readonly IStateSpace _state = context.State;
-    private readonly long _now = context.Timestamp.ToUnixTimeSeconds();
+    private readonly HashSet<int> _recentIds = [];      // hashes
     private readonly List<(ListedEvent Event, IReadOnlyList<string> Tags)> _unlisted = [];      // all of one block
     private long _last = JournalCounters.Of(context.State).Events;
     private long _events;       // this and the next two are changes of the counts
@@ -36,14 +36,15 @@ internal sealed class ImportedRows(ApplyContext context)
         var stored = EventRecord.Read(ref fields);
         Uploads.Keep(_state, stored.Content);
 
-        // The events of a run must ascend.
-        EventRows.Add(_state, id.Span, number, place, record.Span, shares: number > known.Highest && known.IsBusyAt(_now));
+        // The events of a run must ascend. It saves work only if they come close together, because each one stores it again.
+        var isBusy = !_recentIds.Add(Topics.OfId(id.Span));
+        EventRows.Add(_state, id.Span, number, place, record.Span, shares: isBusy && number > known.Highest);
         if (_unlisted is [var (open, _), ..] && open.Place / EventLists.BlockPlaces != place / EventLists.BlockPlaces)
             List();
         _unlisted.Add((new ListedEvent(place, number, id), stored.Tags));
         _last = Math.Max(_last, place);
         var deleted = known.ImportedEvents == 0 ? number - 1 : Math.Min(known.Deleted, number - 1);
-        var changed = known with { ImportedEvents = known.ImportedEvents + 1, WrittenAt = _now };
+        var changed = known with { ImportedEvents = known.ImportedEvents + 1 };
         Save(id.Span, known, changed with { Highest = Math.Max(known.Highest, number), Deleted = deleted });
     }
 

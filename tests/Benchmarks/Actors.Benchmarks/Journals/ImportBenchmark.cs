@@ -78,15 +78,15 @@ internal sealed class ImportBenchmark(ImportOrder order, CancellationToken cance
     private async Task FollowAsync(ActorSystem[] nodes)
     {
         await UntilAsync(() => ReportOf(nodes).Events > 0);
-        var (clock, memory) = (Stopwatch.StartNew(), new List<long>());
+        var (clock, memory) = (Stopwatch.StartNew(), new List<string>());
         for (var part = 1L; part <= Samples; part++)
         {
             await UntilAsync(() => ReportOf(nodes).Events >= order.Events * part / Samples);
-            memory.Add(Environment.WorkingSet >> 20);
+            memory.Add($"{Environment.WorkingSet >> 20} ({GC.GetTotalMemory(forceFullCollection: true) >> 20})");
         }
 
         Add("events/s of the copy", $"{order.Events / clock.Elapsed.TotalSeconds:n0}");
-        Add("MiB of the three nodes after each fifth", string.Join(", ", memory));
+        Add("MiB of the three nodes after each fifth, and their live objects", string.Join(", ", memory));
         clock.Restart();
         await UntilAsync(() => ReportOf(nodes).State == ImportStates.Ready);
         await UntilAsync(async () => (await StateAsync()).Compared >= order.Events);

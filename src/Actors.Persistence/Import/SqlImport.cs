@@ -43,8 +43,8 @@ internal sealed class SqlImport
         Node = IHostedNode.Of(system).Node.Id is { IsNone: false } node ? node.Value : "a client node";
         _progress = new ImportProgress(plan.Options, otherJournals, _time, _log);
         _watch = new SqlWatch(_sql, _time);
-        (_retries, _scans) =
-            (new Pacing(_time, TimeSpan.FromSeconds(1), factor: 2), new Pacing(_time, TimeSpan.FromSeconds(5), factor: 20));
+        _retries = new Pacing(_time, TimeSpan.FromSeconds(1), factor: 2);
+        _scans = new Pacing(_time, TimeSpan.FromSeconds(5), factor: 20);
     }
 
     public string Node { get; }

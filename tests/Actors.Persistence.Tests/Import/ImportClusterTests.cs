@@ -62,6 +62,8 @@ public sealed class ImportClusterTests : IAsyncLifetime
         Assert.Equal($"{sides.GetProperty("sql")}", $"{sides.GetProperty("journal")}");
         using var unknown = await http.PostAsync(new Uri("/v1/journals/other/verify", UriKind.Relative), null);
         Assert.Equal(HttpStatusCode.NotFound, unknown.StatusCode);
+        var metrics = await http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
+        Assert.All(["failing", "diverged"], name => Assert.Contains($"\nactors_import_{name}{{", metrics));
     }
 
     private ActorSystem SystemOf(int node) => _hosts[node]!.Services.GetRequiredService<ActorSystem>();

@@ -1,3 +1,5 @@
+using Actors.Backups;
+using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Import;
 using Actors.Persistence.Projections;
@@ -81,6 +83,25 @@ public sealed class ImportSwitchTests : SqlNode
         await WriteAsync(Sql, "cart", 4, 1);
         Assert.Equal(4, (await Client(JournalPlugins.Replicated).ReplayAsync("cart", 1, 9, 9)).Events.Count);
         await ShowAsync("the database cannot be read");
+    }
+
+    [Theory, Gate]
+    [InlineData(true, "cart 1, cart 2, cart 3, new 4")]
+    [InlineData(false, "cart 1, cart 2, cart 3, cart 4")]
+    public async Task A_restored_journal_has_switched_if_its_backup_had_and_else_continues_the_import(bool hadSwitched, string events)
+    {
+        var backups = new BackupRepository(new FolderTarget(Path.Combine(Folder, "backups")));
+        await FillAsync("cart", 3);
+        await StartAsync(hadSwitched ? Switch : Follow);
+        await Eventually.TrueAsync("the events are copied", () => Report.Events == 3);
+        await (hadSwitched ? WriteAsync(Sql, "cart", 4, 1, "new") : Task.CompletedTask);
+        await Sys.GetClusterAdmin().BackupAsync(backups, new());
+        await StartAsync(import: null);
+        await WriteAsync(Sql, "cart", 4, 1);
+
+        RestoreFrom = backups.Name;
+        await StartAsync(Switch, data: "new");
+        Assert.Equal(events, await TextsAsync(Queries.CurrentAllEvents(Offset.NoOffset())));
     }
 
     [Theory, Gate]

@@ -25,10 +25,10 @@ public abstract class SqlNode : JournalNode
     protected T QueriesOf<T>() where T : IReadJournal => PersistenceQuery.Get(Sys).ReadJournalFor<T>("akka.persistence.query.journal.sql");
 
     /// <param name="import">Null for a start without an import.</param>
-    protected async Task StartAsync(SqlImportOptions? import, string settings = "", bool joins = true)
+    protected async Task StartAsync(SqlImportOptions? import, string settings = "", bool joins = true, string data = "n1")
     {
         More = akka => Features(import is null ? akka : akka.WithSqlImport(Database.Source, import));
-        await StartAsync(settings: $"{Database.Hocon()}\n{settings}");
+        await StartAsync(settings: $"{Database.Hocon()}\n{settings}", data: data);
         if (joins)
             await Cluster.Get(Sys).JoinAsync(Cluster.Get(Sys).SelfAddress);
     }

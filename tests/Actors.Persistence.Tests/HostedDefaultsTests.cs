@@ -87,7 +87,7 @@ public sealed class HostedDefaultsTests : IDisposable
 
         var advice = Warnings.Of(SystemOf(app)).Where(line => line.Contains("split brain resolver"));
         await Eventually.TrueAsync("the node warns", advice.Any);
-        Assert.Contains("persistence, leases. WithFastFailover()", Assert.Single(advice));
+        Assert.Contains("persistence, leases. Fast failover (FastFailover = true, or WithFastFailover())", Assert.Single(advice));
         await app.StopAsync();
     }
 

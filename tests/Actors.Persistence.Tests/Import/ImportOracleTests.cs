@@ -136,7 +136,7 @@ public sealed class ImportOracleTests : SqlNode
 
     private async Task<string> LineAsync(Source<EventEnvelope, NotUsed> query, bool showsAdapted = true) => string.Join(", ",
         from each in Mended(await AllAsync(query))
-        let payload = showsAdapted || each.Event is string or byte[]? Describe(each.Event) : ""
+        let payload = showsAdapted || (each.Event is string or byte[]) ? Describe(each.Event) : ""
         select $"{((Sequence)each.Offset).Value} {each.PersistenceId} {each.SequenceNr} {each.Timestamp} {payload} "
             + string.Join('+', each.Tags.Order(StringComparer.Ordinal)));
 

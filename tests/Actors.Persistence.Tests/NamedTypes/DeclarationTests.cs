@@ -116,6 +116,7 @@ public sealed class DeclarationTests
         var numbers = new[] { typeof(ActorsConfig), typeof(NamedTypeOptions), typeof(ReplicatedJournal) }
             .SelectMany(type => type.Assembly.GetTypes())
             .Where(type => type.IsSubclassOf(typeof(Serializer)) && !type.IsAbstract)
+            .Except([typeof(StoredOnlyJson)])       // it takes the place of Akka's JSON, as JsonRefused does: a system has one of them
             .Select(type => ((Serializer)RuntimeHelpers.GetUninitializedObject(type)).Identifier)
             .ToList();
 

@@ -41,6 +41,7 @@ public sealed class ArchitectureTests
         var wrong = from type in OwnTypes()
                     from used in References.TypesOf(type)
                     where used.Assembly == Library && used.Namespace is not null && Folder(used) != Folder(type)
+                    where used != typeof(LocalProps)        // it stands for Akka's Props, and uses no folder
                     where !MayUse.TryGetValue(Folder(type), out var allowed) || !allowed.Contains(Folder(used))
                     select $"{type} uses {used}: {Folder(type)} must not use {Folder(used)}";
         Assert.Empty(wrong.Distinct());

@@ -66,7 +66,7 @@ public static class EffectHosting
         var services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
         var scopes = services.GetRequiredService<IServiceScopeFactory>();
         var isRegistered = services.GetService<IServiceProviderIsService>()?.IsService(handler) is true;
-        if (!isRegistered && Constructors.Lack(handler, services) is { } lack)
+        if (!isRegistered && ConstructorCheck.Lack(handler, services) is { } lack)
             throw Wrong(name, lack);
         var threads = new HandlerScheduler(int.CreateSaturating((long)settings.MaxConcurrency + ExtraThreads), ThreadIdleTimeout);
         var calls = (ICalls)Activator.CreateInstance(typeof(Calls<,>).MakeGenericType(effect, command), handler, scopes, codec, threads)!;

@@ -64,12 +64,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     }
 
     /// <summary>Raises the highest number of an id to <paramref name="to"/>, without events.</summary>
-    public Task SkipAsync(string id, long to)
-    {
-        var command = Begin(JournalRequest.Skip, id);
-        command.Int64(to);
-        return SubmitAsync(command);
-    }
+    public Task SkipAsync(string id, long to) => SubmitAsync(SkipCommand(id, to));
 
     /// <summary>Stores the number of the journal's groups, unless it has one. Returns the stored number.</summary>
     /// <param name="groups">The number.</param>
@@ -268,8 +263,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     /// <summary>The last place of all events. Null when the replica that answers lags, as it may in a lossy group.</summary>
     public async Task<long?> LastPlaceAsync()
     {
-        var (nothing, query) = (Begin(JournalRequest.Skip, ""), Begin(JournalRequest.ReadAll, ""));
-        nothing.Int64(0);
+        var (nothing, query) = (SkipCommand("", 0), Begin(JournalRequest.ReadAll, ""));
         query.Int64(0);
         query.Int64(0);
         var committed = await AskAsync(left => group.SubmitAsync(nothing.Memory, timeout: left), isRead: true).ConfigureAwait(false);
@@ -309,6 +303,13 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
         var writer = Begin(request);
         writer.Text(name);
         return writer;
+    }
+
+    private static ByteWriter SkipCommand(string id, long to)
+    {
+        var command = Begin(JournalRequest.Skip, id);
+        command.Int64(to);
+        return command;
     }
 
     private static ByteWriter WithRange(JournalRequest request, string id, SnapshotRange range)

@@ -18,7 +18,7 @@ internal static class EntityRegion
         var constructors = typeof(TEntity).GetConstructors();
         if (typeof(TEntity).IsAbstract || constructors.Length == 0)
             throw new ConfigurationException($"the entity '{name}': {typeof(TEntity).Name} needs a public constructor");
-        if (Constructors.Lack(typeof(TEntity), services, given: typeof(string)) is { } lack)
+        if (ConstructorCheck.Lack(typeof(TEntity), services, given: typeof(string)) is { } lack)
             throw new ConfigurationException($"the entity '{name}': {lack}");
 
         var takesId = constructors.SelectMany(each => each.GetParameters()).Any(parameter => parameter.ParameterType == typeof(string));

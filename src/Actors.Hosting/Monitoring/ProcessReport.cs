@@ -9,7 +9,12 @@ internal sealed record ProcessReport(ProcessUsage Usage, bool IsClient, MemberRe
     public SqlReport? Sql { get; init; }
 
     /// <summary>False when a list has a null, which JSON allows.</summary>
-    public bool IsComplete() => (Member is null ? [] : Items(Member)).Concat(Sql is null ? [] : Items(Sql)).All(item => item is not null);
+    public bool IsComplete()
+    {
+        var hasWholeMember = Member is null || !Items(Member).Contains(null);
+        var hasWholeSql = Sql is null || !Items(Sql).Contains(null);
+        return hasWholeMember && hasWholeSql;
+    }
 
     private static IEnumerable<object?> Items(SqlReport sql) =>
         [.. sql.Plugins, .. sql.Imports, .. sql.Imports.SelectMany(import => import?.Lines ?? [])];

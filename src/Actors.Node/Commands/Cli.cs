@@ -33,7 +33,7 @@ internal static class Cli
     {
         if (arguments is [] or ["--help" or "-h" or "-?"])
         {
-            await terminal.Text.WriteAsync(Overview.Text(terminal));
+            await terminal.Text.WriteAsync(CommandOverview.Text(terminal));
             return ExitCode.Ok;
         }
 
@@ -69,8 +69,8 @@ internal static class Cli
 
     internal static Command Root(Terminal terminal)
     {
-        var root = new Command("actors", Overview.Description) { new HelpOption(), new VersionOption() };
-        foreach (var command in Overview.Sections(terminal).SelectMany(section => section.Commands))
+        var root = new Command("actors", CommandOverview.Description) { new HelpOption(), new VersionOption() };
+        foreach (var command in CommandOverview.Sections(terminal).SelectMany(section => section.Commands))
             root.Add(command);
         return root;
     }

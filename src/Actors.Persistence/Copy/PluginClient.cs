@@ -37,8 +37,9 @@ internal sealed class PluginClient(ActorSystem system, JournalPlugins plugins, C
     {
         var hasSameWriter = !string.IsNullOrEmpty(original.WriterGuid) && copy.WriterGuid == original.WriterGuid;
         var hasSameOrigin = original.Timestamp > 0 ? copy.Timestamp == original.Timestamp : hasSameWriter;
-        return hasSameOrigin || system.Serialization.Serialize(
-            copy.Payload).SequenceEqual(system.Serialization.Serialize(original.Payload));
+        return hasSameOrigin || BytesOf(copy).SequenceEqual(BytesOf(original));
+
+        byte[] BytesOf(IPersistentRepresentation stored) => system.Serialization.Serialize(stored.Payload);
     }
 
     /// <summary>Writes events with consecutive numbers. <paramref name="after"/> is the highest number that the journal has for their id.</summary>

@@ -1,6 +1,6 @@
 namespace Actors.Persistence.Import;
 
-/// <summary>Finds the ids whose <see cref="IdSummary"/> differs between both sides, with one scan of each table.</summary>
+/// <summary>Scans each table once, and finds the ids that have another <see cref="IdSummary"/> in the journal.</summary>
 /// <remarks>This finds what leaves no new ordering: late commits, deletions, and all changes of snapshots.</remarks>
 internal sealed class IdScan
 {

@@ -67,7 +67,7 @@ internal sealed class ImportPlans : Setup
         system.Settings.Setup.Get<ImportPlans>() is { HasValue: true } setup ? setup.Value._plans : [];
 
     /// <summary>
-    /// The journal whose event adapters read a plugin's events. One without adapters uses those of the SQL that it replaces.
+    /// The plugin to take event adapters from. After the switch, a journal without its own takes those of the SQL plugin.
     /// </summary>
     public static string OwnerOfAdapters(ActorSystem system, string plugin)
     {

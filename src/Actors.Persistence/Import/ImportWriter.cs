@@ -28,8 +28,12 @@ internal sealed class ImportWriter(JournalClient journal, long token)
         });
 
     /// <summary>Makes the journal's side of a pair equal to the other one.</summary>
-    public ValueTask MendAsync(RowPair pair) =>
-        pair.Difference is null ? default : pair.Sql is { } row ? PutAsync(row) : RemoveAsync(pair.Journal!);
+    public ValueTask MendAsync(RowPair pair)
+    {
+        if (pair.Difference is null)
+            return ValueTask.CompletedTask;
+        return pair.Sql is { } row ? PutAsync(row) : RemoveAsync(pair.Journal!);
+    }
 
     public async ValueTask PutAsync(Row row)
     {

@@ -21,7 +21,7 @@ internal sealed record Row(string Id, long Number, ReadOnlyMemory<byte> Content)
 
     public string Name => Place > 0 ? $"event {Number} of '{Id}' at offset {Place}" : $"snapshot {Number} of '{Id}'";
 
-    /// <summary>Joins the rows of both sides, whose keys ascend.</summary>
+    /// <summary>Pairs the rows of SQL and of the journal by a key. Each side must be sorted by that key.</summary>
     public static async IAsyncEnumerable<RowPair> Pairs(IAsyncEnumerable<Row> sql, IAsyncEnumerable<Row> journal, Func<Row, long> key)
     {
         var (theirs, ours) = (sql.Where(row => !row.IsDeleted).GetAsyncEnumerator(), journal.GetAsyncEnumerator());
@@ -31,11 +31,19 @@ internal sealed record Row(string Id, long Number, ReadOnlyMemory<byte> Content)
             var (left, right) = (await NextAsync(theirs).ConfigureAwait(false), await NextAsync(ours).ConfigureAwait(false));
             while (left is not null || right is not null)
             {
-                var order = left is null ? 1 : right is null ? -1 : key(left).CompareTo(key(right));
-                yield return new RowPair(order <= 0 ? left : null, order >= 0 ? right : null);
-                left = order <= 0 ? await NextAsync(theirs).ConfigureAwait(false) : left;
-                right = order >= 0 ? await NextAsync(ours).ConfigureAwait(false) : right;
+                var pair = new RowPair(IfNext(left, other: right), IfNext(right, other: left));
+                yield return pair;
+                if (pair.Sql is not null)
+                    left = await NextAsync(theirs).ConfigureAwait(false);
+                if (pair.Journal is not null)
+                    right = await NextAsync(ours).ConfigureAwait(false);
             }
+        }
+
+        Row? IfNext(Row? row, Row? other)
+        {
+            var otherComesFirst = row is not null && other is not null && key(other) < key(row);
+            return otherComesFirst ? null : row;
         }
 
         static async ValueTask<Row?> NextAsync(IAsyncEnumerator<Row> rows) =>

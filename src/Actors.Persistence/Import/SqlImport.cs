@@ -30,8 +30,8 @@ internal sealed class SqlImport
     private readonly SqlWatch _watch;
     private readonly ImportProgress _progress;
     private readonly ILoggingAdapter _log;
-    private readonly Pacing _retries;
-    private readonly Pacing _scans;
+    private readonly WorkPacing _retries;
+    private readonly WorkPacing _scans;
     private long _token;        // 0 while this node does not own the import
     private (long Beats, long At)? _heard;
 
@@ -43,8 +43,8 @@ internal sealed class SqlImport
         Node = IHostedNode.Of(system).Node.Id is { IsNone: false } node ? node.Value : "a client node";
         _progress = new ImportProgress(plan.Options, otherJournals, _time, _log);
         _watch = new SqlWatch(_sql, _time);
-        _retries = new Pacing(_time, TimeSpan.FromSeconds(1), factor: 2);
-        _scans = new Pacing(_time, TimeSpan.FromSeconds(5), factor: 20);
+        _retries = new WorkPacing(_time, TimeSpan.FromSeconds(1), factor: 2);
+        _scans = new WorkPacing(_time, TimeSpan.FromSeconds(5), factor: 20);
     }
 
     public string Node { get; }
@@ -62,7 +62,7 @@ internal sealed class SqlImport
     {
         try
         {
-            return await new Verification(_sql, await TargetAsync().ConfigureAwait(false), stop).RunAsync().ConfigureAwait(false);
+            return await new VerificationRun(_sql, await TargetAsync().ConfigureAwait(false), stop).RunAsync().ConfigureAwait(false);
         }
         catch (Exception e) when (e is DbException or InvalidDataException)
         {

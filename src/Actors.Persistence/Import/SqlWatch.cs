@@ -3,7 +3,7 @@ namespace Actors.Persistence.Import;
 /// <summary>Looks for writes to the database after the switch. A new event shows at once, and any other write at the next scan.</summary>
 internal sealed class SqlWatch(SqlSource sql, TimeProvider time)
 {
-    private readonly Pacing _scans = new(time, TimeSpan.FromSeconds(5), factor: 200);
+    private readonly WorkPacing _scans = new(time, TimeSpan.FromSeconds(5), factor: 200);
 
     public async Task<bool> HasWritesAsync(ImportState state, CancellationToken stop)
     {

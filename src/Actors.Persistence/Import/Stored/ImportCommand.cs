@@ -12,7 +12,7 @@ internal enum ImportStep : byte
     /// <summary>Shows that the owner lives. From anybody else, it changes nothing.</summary>
     Beat = 2,
 
-    /// <summary>Lets the comparison begin again at a place. Anybody may send it, and the owner then starts anew.</summary>
+    /// <summary>Sets the comparison back to a place. Any node may send it. The import then has no owner until the next claim.</summary>
     Doubt = 3,
 
     /// <summary>Notes a write to the database after the switch, so that the alarm outlives a restart. Anybody may send it.</summary>

@@ -40,7 +40,7 @@ internal record struct ImportState
     /// <summary>It is stored in the <see cref="JournalCounters"/>.</summary>
     public ImportPhase Phase { get; set; }
 
-    /// <summary>The token of the one run whose steps are applied; 0 for none.</summary>
+    /// <summary>The token of the run that owns the import; 0 for none. Only that run may change rows.</summary>
     public long Owner { get; set; }
 
     /// <summary>True when the owner's node is set to switch.</summary>

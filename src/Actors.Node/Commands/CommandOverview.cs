@@ -6,7 +6,7 @@ using Actors.Node.Network;
 namespace Actors.Node.Commands;
 
 /// <summary>All commands by their task, as <c>actors --help</c> shows them.</summary>
-internal static class Overview
+internal static class CommandOverview
 {
     public const string Description = "Replication for Akka.NET: starts a cluster of real processes, and works with it.";
 

@@ -2,7 +2,7 @@ namespace Actors.Persistence.Import;
 
 /// <summary>Spaces out work by its own length, so that a large database is not kept busy with it.</summary>
 /// <param name="factor">The pause is so many times as long as the work was.</param>
-internal sealed class Pacing(TimeProvider time, TimeSpan shortest, int factor)
+internal sealed class WorkPacing(TimeProvider time, TimeSpan shortest, int factor)
 {
     private (long At, TimeSpan Pause)? _last;
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Actors.Hosting;
 
 /// <summary>Checks at the start a class that the services create later. Otherwise a forgotten service would show only then.</summary>
-internal static class Constructors
+internal static class ConstructorCheck
 {
     /// <summary>One line about a service that the constructor needs and nobody has added. Usually null.</summary>
     /// <param name="given">The type of an argument that does not come from the services.</param>

@@ -8,7 +8,7 @@ namespace Actors.Persistence.Import;
 /// The side that the actors use is ahead. So events that it has deleted are left out, and so are snapshots that only one side has.
 /// Before the switch, a scan counts the ids with such changes, and a difference makes the import compare again.
 /// </remarks>
-internal sealed class Verification(SqlSource sql, ImportTarget journal, CancellationToken stop)
+internal sealed class VerificationRun(SqlSource sql, ImportTarget journal, CancellationToken stop)
 {
     private const int MaxRememberedIds = 10_000;
 

@@ -25,6 +25,11 @@ groups:
         for: 30m
         labels: { severity: critical }
         annotations: { summary: "The cluster has no good backup from the last two intervals; see 'actors status'" }
+      - alert: ActorsRestorePointOld  # a disaster would lose the writes since that point
+        expr: min by (job) (actors_backup_point_age_seconds >= 0) > 5 * max by (job) (actors_backup_point_interval_seconds > 0)
+        for: 5m
+        labels: { severity: critical }
+        annotations: { summary: "The cluster has saved no increment for five intervals; see 'actors status'" }
       - alert: ActorsBackupFails      # a failed backup is tried again after 5 minutes
         expr: max by (job) (actors_backup_failed) > 0
         for: 15m

@@ -18,14 +18,28 @@ public sealed partial class ReplicationOptions
     /// <summary>The id of the backup in <see cref="RestoreFrom"/>. By default the newest one.</summary>
     public string RestoreBackup { get; set; } = "";
 
+    /// <summary>Takes the last backup or increment at or before this time, in place of <see cref="RestoreBackup"/>.</summary>
+    public DateTimeOffset? RestoreTime { get; set; }
+
+    /// <summary>The name or id of the cluster whose data is restored, if <see cref="RestoreFrom"/> has several.</summary>
+    public string RestoreCluster { get; set; } = "";
+
     /// <summary>The groups and keyspaces of that backup that are left out.</summary>
     public IReadOnlyList<string> RestoreSkip { get; set; } = [];
 
     /// <summary>The present names of renamed groups and keyspaces, by their names in that backup.</summary>
     public IDictionary<string, string> RestoreMap { get; } = new Dictionary<string, string>();
 
-    private RestoreOptions FirstRestore =>
-        new() { Backup = RestoreBackup.Length > 0 ? RestoreBackup : null, Skip = [.. RestoreSkip], Map = RestoreMap.ToDictionary() };
+    private RestoreOptions FirstRestore => new()
+    {
+        Backup = RestoreBackup.Length > 0 ? RestoreBackup : null,
+        Time = RestoreTime,
+        Cluster = RestoreCluster.Length > 0 ? RestoreCluster : null,
+        Skip = [.. RestoreSkip],
+        Map = RestoreMap.ToDictionary(),
+    };
+
+    private TimeSpan? BackupEvery => Backup.Every ?? (Backup.IncrementEvery is null ? null : TimeSpan.FromDays(1));
 
     private static T InSetting<T>(string setting, Func<T> read)
     {
@@ -54,7 +68,8 @@ public sealed partial class ReplicationOptions
         var plan = new BackupPlan
         {
             To = to is null ? null : InSetting("backup.key-file", () => RepositoryIn(to)),
-            Every = Backup.Every,
+            Every = BackupEvery,
+            IncrementEvery = Backup.IncrementEvery,
             Keep = Backup.Keep,
             BytesPerSecond = Backup.BytesPerSecond,
             HoldLimit = Backup.HoldLimit,
@@ -90,9 +105,11 @@ public sealed partial class ReplicationOptions
     private string? BackupMistake() => Backup switch
     {
         { To: not "", Target: not null } => "backup has both To and Target: set one of them",
-        { To: "", Target: null } when (Backup.Every ?? Backup.Keep) is not null =>
+        { To: "", Target: null } when (BackupEvery ?? Backup.Keep) is not null =>
             "backup.to is missing: a folder that all nodes share, or \"s3://BUCKET/FOLDER\"",
         { Every.TotalSeconds: < 1 } => "backup.every must be at least 1 s: leave it out for no schedule",
+        { IncrementEvery: { } every } when every.TotalSeconds < 1 || every >= BackupEvery =>
+            "backup.increment-every must be at least 1 s, and shorter than backup.every: 1 min is usual",
         { Keep.Ticks: <= 0 } => "backup.keep must be above 0: leave it out to keep all backups",
         { BytesPerSecond: < 0 } => "backup.bytes-per-second must be above 0, or 0 for no limit",
         { HoldLimit: var limit } when limit.TotalMilliseconds < 1 || limit > Operation.LongestHold =>
@@ -100,10 +117,14 @@ public sealed partial class ReplicationOptions
         { Endpoint: not "", To: not "" } when !BackupTargets.IsUrl(Backup.To) && !BackupTargets.IsUrl(RestoreFrom) =>
             "backup.endpoint is for S3, but actors.backup.to is a folder: write \"s3://BUCKET/FOLDER\", or remove the endpoint",
         _ when RestoreBackup.Length > 0 && RestoreFrom.Length == 0 => "restore-backup needs actors.restore-from: write both, or neither",
+        _ when RestoreTime is not null && RestoreFrom.Length == 0 => "restore-time needs actors.restore-from: write both, or neither",
+        _ when RestoreCluster.Length > 0 && RestoreFrom.Length == 0 => "restore-cluster needs actors.restore-from: write both, or neither",
+        _ when FirstRestore is { Backup: not null } and not { Time: null, Cluster: null } =>
+            "restore-backup names one point already: remove it, or remove restore-time and restore-cluster",
         _ when RestoreSkip.Count > 0 && RestoreFrom.Length == 0 => "restore-skip needs actors.restore-from: write both, or neither",
         _ when RestoreMap.Count > 0 && RestoreFrom.Length == 0 => "restore-map needs actors.restore-from: write both, or neither",
         _ when FirstRestore.MappingMistake() is { } mistake => $"restore-{mistake}",
-        _ when Nodes.Count > RootRules.MaxNodes && (Backup.Every is not null || RestoreFrom.Length > 0) =>
+        _ when Nodes.Count > RootRules.MaxNodes && (BackupEvery is not null || RestoreFrom.Length > 0) =>
             $"nodes: backups and restores need a cluster of at most {RootRules.MaxNodes} nodes",
         _ => null,
     };

@@ -33,10 +33,10 @@ internal sealed class Database : SafeHandle
 
     public ColumnFamilyHandle this[Table table] => _tables[(int)table];
 
-    public byte[]? Get(Table table, ReadOnlySpan<byte> key)
+    public byte[]? Get(Table table, ReadOnlySpan<byte> key, ReadOptions? options = null)
     {
         using var use = new Use(this);
-        return _db.Get(key, this[table]);
+        return _db.Get(key, this[table], options);
     }
 
     public void Write(WriteBatch batch, WriteOptions options)

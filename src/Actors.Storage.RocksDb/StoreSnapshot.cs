@@ -8,6 +8,7 @@ internal sealed class StoreSnapshot : SafeHandle, IStoreSnapshot
 {
     private readonly Database _database;
     private readonly Func<RocksDbException, StoreFailedException> _failed;
+    private readonly ReadOptions _options = new();
 
     public StoreSnapshot(Database database, Func<RocksDbException, StoreFailedException> failed) : base(IntPtr.Zero, ownsHandle: true)
     {
@@ -16,6 +17,7 @@ internal sealed class StoreSnapshot : SafeHandle, IStoreSnapshot
         _database = database;
         _failed = failed;
         SetHandle(Native.Instance.rocksdb_create_snapshot(database.DangerousGetHandle()));
+        Native.Instance.rocksdb_readoptions_set_snapshot(_options.Handle, handle);
     }
 
     public override bool IsInvalid => handle == IntPtr.Zero;
@@ -26,6 +28,24 @@ internal sealed class StoreSnapshot : SafeHandle, IStoreSnapshot
     {
         ArgumentNullException.ThrowIfNull(from);
         return new Scan(_database, table, from, to, this, _failed);
+    }
+
+    byte[]? IStoreSnapshot.Get(Table table, byte[] key)
+    {
+        var isHeld = false;
+        DangerousAddRef(ref isHeld);
+        try
+        {
+            return _database.Get(table, key, _options);
+        }
+        catch (RocksDbException e)
+        {
+            throw _failed(e);
+        }
+        finally
+        {
+            DangerousRelease();
+        }
     }
 
     protected override bool ReleaseHandle()

@@ -29,6 +29,14 @@ internal sealed record NewRun(string Kind)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Dictionary<string, string>? Map { get; init; }
 
+    /// <summary>A date, a time and a zone. Left out when it is null, like <see cref="Replace"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Time { get; init; }
+
+    /// <inheritdoc cref="Replace"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Cluster { get; init; }
+
     public bool? SkipUnavailable { get; init; }
 
     public long? BytesPerSecond { get; init; }
@@ -88,25 +96,40 @@ internal sealed record BackupPart(string Scope, string Name)
 internal sealed record BackupEntry(
     string Id, string ClusterId, DateTimeOffset Time, BackupPart Selection, IReadOnlyList<BackupPart> Parts, IReadOnlyList<string> LeftOut,
     long Keys, long Bytes, long UploadedBytes, bool Encrypted, string Damage, IReadOnlyList<string> Warnings,
-    string KeyId = "", string KeyFile = "", string ClusterName = "", bool Twin = false)
+    string KeyId = "", string KeyFile = "", string ClusterName = "", bool Twin = false, int Increments = 0)
 {
     public static BackupEntry Of(BackupSummary backup) => new(
         backup.Id, backup.ClusterId, backup.Time, BackupPart.Of(backup.Selection), [.. backup.Parts.Select(BackupPart.Of)], backup.LeftOut,
         backup.Keys, backup.Bytes, backup.UploadedBytes, backup.IsEncrypted, backup.Damage, backup.Warnings,
-        backup.KeyId, backup.KeyFile, backup.ClusterName, backup.IsOfTwin);
+        backup.KeyId, backup.KeyFile, backup.ClusterName, backup.IsOfTwin, backup.Increments);
 }
 
 /// <summary>The answer to <c>GET /v1/backups</c>, oldest first.</summary>
-internal sealed record BackupList(IReadOnlyList<BackupEntry> Backups);
+/// <param name="Spans">Null from an older node.</param>
+internal sealed record BackupList(IReadOnlyList<BackupEntry> Backups, IReadOnlyList<BackupSpan>? Spans = null)
+{
+    public static async Task<BackupList> OfAsync(BackupRepository repository, CancellationToken cancellation) =>
+        new([.. (await repository.ListAsync(cancellation)).Select(BackupEntry.Of)], await repository.ListSpansAsync(cancellation));
+}
 
 /// <summary>A <see cref="BackupStatus"/>.</summary>
 /// <param name="AgeSeconds">Of the last good backup, by the clock of this node.</param>
 internal sealed record BackupState(
     string LastGoodId, DateTimeOffset? LastGoodTime, long? AgeSeconds, double? EverySeconds,
-    string Failure, string Running, string AwaitedRestore, string Twin = "")
+    string Failure, string Running, string AwaitedRestore, string Twin = "", IncrementState? Increments = null)
 {
     public static BackupState Of(BackupStatus status) => new(
-        status.LastGoodId, status.LastGoodTime,
-        TimeProvider.System.GetUtcNow() - status.LastGoodTime is { } age ? Math.Max(0, (long)age.TotalSeconds) : null,
-        status.Every?.TotalSeconds, status.Failure, status.Running, status.AwaitedRestore, status.Twin);
+        status.LastGoodId, status.LastGoodTime, AgeOf(status.LastGoodTime), status.Every?.TotalSeconds,
+        status.Failure, status.Running, status.AwaitedRestore, status.Twin,
+        status.IncrementEvery is { TotalSeconds: var every }
+            ? new(every, status.FirstPointTime, status.LastPointTime, AgeOf(status.LastPointTime), status.IncrementFailure)
+            : null);
+
+    private static long? AgeOf(DateTimeOffset? time) =>
+        TimeProvider.System.GetUtcNow() - time is { } age ? Math.Max(0, (long)age.TotalSeconds) : null;
 }
+
+/// <summary>The part of a <see cref="BackupStatus"/> that a node with increments has.</summary>
+/// <param name="AgeSeconds">Of the last point.</param>
+internal sealed record IncrementState(
+    double EverySeconds, DateTimeOffset? FirstPointTime, DateTimeOffset? LastPointTime, long? AgeSeconds, string Failure);

@@ -64,7 +64,7 @@ internal sealed class BackupEndpoints(IClusterAdmin admin, NodeInfo self, IHostA
     private async Task ListAsync(HttpContext context)
     {
         _ = new Query(context);
-        await context.AnswerAsync(new BackupList([.. (await Own.ListAsync(context.RequestAborted)).Select(BackupEntry.Of)]));
+        await context.AnswerAsync(await BackupList.OfAsync(Own, context.RequestAborted));
     }
 
     private Task StatusAsync(HttpContext context)

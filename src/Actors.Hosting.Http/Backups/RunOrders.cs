@@ -18,6 +18,8 @@ internal static class RunOrders
         Require(order.Kind is "restore" || order.As is null, "as", "is only for a restore");
         Require(order.Kind is "restore" || order.Replace is not true, "replace", "is only for a restore");
         Require(order is { Kind: "restore" } or { Skip: null, Map: null }, "skip", "and map are only for a restore");
+        Require(order is { Kind: "restore" } or { Time: null, Cluster: null }, "time", "and cluster are only for a restore");
+        Require(order.Time is null || PointTime.Parse(order.Time) is not null, "time", $"is wrong: {PointTime.Advice}");
         Require(order.Kind is not "backup" || order.Backup is null, "backup", "is only for a restore or a check");
         Require(
             order is { Kind: "backup" } or { KeepSeconds: null, BytesPerSecond: null, SkipUnavailable: null or false },
@@ -30,7 +32,8 @@ internal static class RunOrders
         Require(
             (order.Lent?.OldKeys ?? []).All(key => key is { Length: >= BackupCipher.LeastKeyBytes }),
             "lent.oldKeys", $"must each have at least {BackupCipher.LeastKeyBytes} bytes");
-        Require(!$"{order.Name}{order.As}{order.Backup}{order.Lent?.Label}".Any(char.IsControl), "body", "must have no control characters");
+        var texts = $"{order.Name}{order.As}{order.Backup}{order.Cluster}{order.Lent?.Label}";
+        Require(!texts.Any(char.IsControl), "body", "must have no control characters");
         return order;
     }
 
@@ -47,6 +50,8 @@ internal static class RunOrders
             {
                 Selection = selection,
                 Backup = order.Backup,
+                Time = order.Time is null ? null : PointTime.Parse(order.Time),
+                Cluster = order.Cluster,
                 As = order.As,
                 Replace = order.Replace is true,
                 Skip = order.Skip ?? [],

@@ -11,8 +11,11 @@ public sealed record BackupSettings
     /// <summary>A folder that all nodes share, or <c>s3://BUCKET/FOLDER</c> with the package <c>Actors.Backups.S3</c>.</summary>
     public string To { get; init; } = "";
 
-    /// <summary>The time between two backups; at least 1 s. Null for no schedule.</summary>
+    /// <summary>The time between two backups; at least 1 s. Null for no schedule, or for a day with increments.</summary>
     public TimeSpan? Every { get; init; }
+
+    /// <summary>The time between two increments, such as a minute; at least 1 s. A restore can return to each. Null for none.</summary>
+    public TimeSpan? IncrementEvery { get; init; }
 
     /// <summary>Older backups are removed after a scheduled backup. Null keeps all.</summary>
     public TimeSpan? Keep { get; init; }

@@ -37,7 +37,8 @@ public sealed class FolderTarget(string path) : IBackupTarget
         RunAsync<IReadOnlyList<TargetEntry>>(folder, full => List(full).ConvertAll(EntryOf), cancellation);
 
     /// <inheritdoc/>
-    public Task DeleteAsync(string path, CancellationToken cancellation) => RunAsync(path, Delete, cancellation);
+    public Task DeleteAsync(string path, CancellationToken cancellation) =>
+        RunAsync(path, file => ChainFolder.IsDamageMark(path) ? DeleteWithEmptyFolders(file) : Delete(file), cancellation);
 
     private static TargetEntry EntryOf(FileSystemInfo entry) => entry is FileInfo { Exists: true } file
         ? new(file.Name, file.Length, IFileSystem.Local.IsReadable(file))
@@ -105,6 +106,18 @@ public sealed class FolderTarget(string path) : IBackupTarget
 
         Durable.SyncDirectory(Path.GetDirectoryName(file)!);
         return true;
+    }
+
+    // Each chain of increments has folders of its own, and its mark is the last file that goes.
+    private static bool DeleteWithEmptyFolders(string mark)
+    {
+        var chain = Path.GetDirectoryName(mark)!;
+        if (!Delete(mark) || Directory.EnumerateFiles(chain, "*", SearchOption.AllDirectories).Any(IsFinished))
+            return false;
+        Directory.Delete(chain, recursive: true);
+        return true;
+
+        static bool IsFinished(string file) => !Path.GetFileName(file).StartsWith(TemporaryPrefix, StringComparison.Ordinal);
     }
 
     private static void Discard(string temporary)

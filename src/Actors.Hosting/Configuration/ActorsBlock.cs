@@ -18,7 +18,8 @@ internal static class ActorsBlock
         "cluster", "node", "data-directory", "memory", "nodes", "address", "seeds", "initial-nodes", "cluster-id",
         "tls", "insecure", "direct", "http", "telemetry", "client", "groups", "keyspaces", "zone", "regions", "region-delay", "tags",
         "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher",
-        "read-dispatcher", "backup", "restore-from", "restore-backup", "restore-skip", "restore-map", "call-timeout", "disk-reserve",
+        "read-dispatcher", "backup", "restore-from", "restore-backup", "restore-time", "restore-cluster", "restore-skip", "restore-map",
+        "call-timeout", "disk-reserve",
     ];
 
     internal static readonly string[] ClientKeys = ["request-timeout", "window", "max-queued", "min-retransmit"];

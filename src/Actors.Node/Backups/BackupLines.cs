@@ -1,3 +1,4 @@
+using Actors.Backups;
 using Actors.Hosting.Http;
 using Actors.Node.Commands;
 using static Actors.Storage.Sizes;
@@ -23,10 +24,17 @@ internal static class BackupLines
         ["backup", "time", "cluster", "of", "keys", "size", "uploaded", "notes"],
         .. backups.Select(string[] (each) => each.Time == default ? [each.Id, "", each.ClusterId, "", "", "", "", each.Damage] :
         [
-            each.Id, $"{each.Time:u}", each.ClusterId, $"{each.Selection}", TextTable.Number(each.Keys), Size(each.Bytes),
+            each.Id, PointTime.Text(each.Time), each.ClusterId, $"{each.Selection}", TextTable.Number(each.Keys), Size(each.Bytes),
             Size(each.UploadedBytes), string.Join("; ", Notes(each)),
         ]),
     ]);
+
+    /// <summary>An empty line and a table; nothing without increments.</summary>
+    public static IEnumerable<string> Table(IReadOnlyList<BackupSpan>? spans) => spans is not [_, ..] ? [] : TextTable.Lines(
+    [
+        ["cluster", "restore --time from", "to", "points"],
+        .. spans.Select(string[] (span) => [span.ClusterId, PointTime.Text(span.From), PointTime.Text(span.To), TextTable.Number(span.Points)]),
+    ]).Prepend("");
 
     /// <summary>The lines of <c>actors status</c>. A cluster that knows nothing of backups has none.</summary>
     public static IEnumerable<string> Status(BackupState? state)
@@ -35,6 +43,10 @@ internal static class BackupLines
             yield return $"the last good backup, {state.LastGoodId}, is {Duration(age)} old";
         else if (state?.EverySeconds is not null)
             yield return "the schedule has made no good backup yet";
+        if (state?.Increments is { FirstPointTime: { } first, AgeSeconds: { } pointAge })
+            yield return $"a restore can return to the points from {PointTime.Text(first)} until {Duration(pointAge)} ago";
+        if (state?.Increments?.Failure is [_, ..] failure)
+            yield return $"the last increment has failed: {failure}";
         if (state?.Failure is [_, ..])
             yield return $"the last scheduled backup has failed: {state.Failure}";
         if (state?.Twin is [_, ..])
@@ -49,6 +61,8 @@ internal static class BackupLines
     {
         if (backup.ClusterName is not "")
             yield return $"cluster '{backup.ClusterName}'";
+        if (backup.Increments > 0)
+            yield return $"{backup.Increments} increments";
         if (backup.Twin)
             yield return "a twin's";
         if (backup.Encrypted)

@@ -27,6 +27,9 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
         Manifest,
         Chunk,
         Mark,
+
+        /// <summary>Only a node's own target gets new ones.</summary>
+        OfIncrement,
     }
 
     public string Name => target.Name;
@@ -43,7 +46,7 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
 
     public Task<byte[]?> ReadAsync(string path, int maxBytes, CancellationToken cancellation)
     {
-        Require((PlaceOf(path), isBackup) is (Place.Manifest, _) or (Place.Chunk, false), "read", path);
+        Require((PlaceOf(path), isBackup) is (Place.Manifest, _) or (Place.Chunk or Place.OfIncrement, false), "read", path);
         return target.ReadAsync(path, Math.Min(maxBytes, Manifest.MaxBytes), cancellation);
     }
 
@@ -82,17 +85,27 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
 
     private static bool IsNumber(string name) => name.Length > 0 && name.All(char.IsAsciiDigit);
 
-    private static bool IsId(string id) => id.Length > 0 && id.All(c => c == '-' || char.IsAsciiHexDigitLower(c));
+    private static Place PlaceIn(ChainFolder chain, string path)
+    {
+        if (path == chain.Points || path == chain.Chunks)
+            return Place.Folder;
+        var name = Path.GetFileNameWithoutExtension(path);
+        var isPoint = BackupSerial.IsOfIncrement(name) && path == chain.PointOf(name).Path;
+        var isChunk = Manifest.IsHex(name, 64) && path == $"{chain.Chunks}/{name}";
+        return isPoint || isChunk || path == chain.DamageMark ? Place.OfIncrement : Place.Foreign;
+    }
 
     private Place PlaceOf(string path) => path.Split('/') switch
     {
         [""] when !isBackup => Place.Folder,
         [var cluster, ..] when !MayEnter(cluster) => Place.Foreign,
-        [_] or [_, "backups" or "chunks"] => Place.Folder,
-        [_, "backups", var file] when file.Split('.') is [var id, "json" or "draft"] && IsId(id) => Place.Manifest,
+        [_] or [_, "backups" or "chunks" or ChainFolder.Parent] => Place.Folder,
+        [_, "backups", var file] when file.Split('.') is [var id, "json" or "draft"] && Manifest.IsId(id) => Place.Manifest,
         [_, "chunks", var generation] when IsNumber(generation) => Place.Folder,
         [_, "chunks", var generation, var name] when IsNumber(generation) && Manifest.IsHex(name, 64) => Place.Chunk,
         [_, "chunks", var generation, var name] when IsNumber(generation) && Manifest.ChunkOf(name) is not null => Place.Mark,
+        [_, ChainFolder.Parent, var chain] when Manifest.IsId(chain) => Place.Folder,
+        [var cluster, ChainFolder.Parent, var chain, ..] when Manifest.IsId(chain) => PlaceIn(new ChainFolder(cluster, chain), path),
         _ => Place.Foreign,
     };
 
@@ -117,7 +130,7 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
             return [];
         if (made.Time > TimeProvider.System.GetUtcNow() + ClockTolerance)
             throw new IOException($"the clock of the node says {made.Time:u}, far ahead of the command's: correct one of them");
-        var (expired, unused) = await Retention.FindAsync(_repository, made, keep.Value, made.Generation, cancellation);
+        var (expired, unused) = await Retention.FindAsync(_repository, made, keep.Value, made.Generation, bases: [], cancellation);
         return [.. expired, .. unused];
     }
 }

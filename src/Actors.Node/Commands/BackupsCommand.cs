@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Actors.Backups;
 using Actors.Hosting.Http;
 using Actors.Node.Backups;
 
@@ -24,9 +25,10 @@ internal static class BackupsCommand
             using var local = target.Open(context.Parsed, Target);
             var list = local is null
                 ? (await context.ReadAsync("/v1/backups")).As<BackupList>()
-                : new BackupList([.. (await local.Repository.ListAsync()).Select(BackupEntry.Of)]);
-            terminal.Print(
-                context.Parsed.GetValue(json) ? [JsonSerializer.Serialize(list, JsonAnswer.Options)] : BackupLines.Table(list.Backups));
+                : await BackupList.OfAsync(local.Repository, default);
+            terminal.Print(context.Parsed.GetValue(json)
+                ? [JsonSerializer.Serialize(list, JsonAnswer.Options)]
+                : [.. BackupLines.Table(list.Backups), .. BackupLines.Table(list.Spans)]);
             return Verdict(list.Backups);
         }, hasGroup: false, timeoutSeconds: 120);
     }
@@ -34,7 +36,7 @@ internal static class BackupsCommand
     private static Command Check(Terminal terminal)
     {
         var target = new TargetOptions();
-        var backup = new Option<string?>("--backup") { Description = "Checks only this backup", HelpName = "ID" };
+        var backup = new Option<string?>("--backup") { Description = "Checks only this backup and its increments", HelpName = "ID" };
         Symbol[] symbols = [TargetArgument(), backup, target.KeyFile, target.Endpoint];
         return ClientCommand.Create(terminal, "check", "Reads every chunk, and fails if a backup is damaged", symbols, async context =>
         {
@@ -43,10 +45,17 @@ internal static class BackupsCommand
             var backups = local is null
                 ? await RemoteRun.RunAsync(context, new NewRun("check") { Backup = id }, null)
                 : [.. (await ProgressView.ShowAsync(terminal, local.Repository.CheckAsync(id, progress), progress)).Select(BackupEntry.Of)];
-            terminal.Print(
-                backups.Select(each => $"{each.Id}  {(each.Damage is "" ? $"good: {BackupLines.Content(each)}" : each.Damage)}"));
+            terminal.Print(backups.Select(each => $"{each.Id}  {(each.Damage is "" ? GoodLine(each, backups) : each.Damage)}"));
             return Verdict(backups);
         }, hasGroup: false);
+    }
+
+    // The first bad increment of a backup follows it.
+    private static string GoodLine(BackupEntry backup, IEnumerable<BackupEntry> all)
+    {
+        var next = all.SkipWhile(each => each != backup).ElementAtOrDefault(1)?.Id ?? "";
+        var hasGoodIncrements = backup.Increments > 0 && !BackupSerial.IsOfIncrement(next);
+        return $"good: {BackupLines.Content(backup)}" + (hasGoodIncrements ? $", and {backup.Increments} increments" : "");
     }
 
     private static int Verdict(IReadOnlyList<BackupEntry> backups) => backups.Count(each => each.Damage.Length > 0) is > 0 and var damaged

@@ -18,15 +18,21 @@ internal static class RestoreCommand
             Arity = ArgumentArity.ZeroOrMore,
         };
         var backup = new Option<string?>("--backup") { Description = "The backup to restore [default: the newest]", HelpName = "ID" };
+        var time = new Option<string?>("--time")
+        {
+            Description = "Takes the last backup or increment at or before this time, such as 2027-01-31T14:06Z",
+            HelpName = "TIME",
+        };
+        var cluster = new Option<string?>("--cluster") { Description = "The name or id of the cluster that was saved", HelpName = "NAME" };
         var name = new Option<string?>("--as") { Description = "Another name for the keyspace, group or journal", HelpName = "NAME" };
         var replace = new Option<bool>("--replace")
         {
-            Description = "Deletes all keys that the keyspace has now; needs --keyspace and --backup",
+            Description = "Deletes all keys that the keyspace has now; needs --keyspace, and --backup or --time",
             Arity = ArgumentArity.Zero,
         };
         var skip = new Option<string[]>("--skip") { Description = "With --all: leaves a group or keyspace out", HelpName = "NAME" };
         var map = new Option<string[]>("--map") { Description = "With --all: renames a group or keyspace", HelpName = "OLD=NEW" };
-        var options = new RunOptions("restore", "--from", backup, name, replace, skip, map);
+        var options = new RunOptions("restore", "--from", backup, time, cluster, name, replace, skip, map);
         var description = "Loads a backup into groups and keyspaces without keys. They serve no requests until the restore is complete. "
             + "If it was interrupted, run it again";
         return ClientCommand.Create(terminal, "restore", description, [files, .. options.All], async context =>
@@ -42,6 +48,9 @@ internal static class RestoreCommand
             }
 
             var order = options.OrderOf(parsed) with { Backup = parsed.GetValue(backup), As = parsed.GetValue(name) };
+            order = order with { Time = parsed.GetValue(time), Cluster = parsed.GetValue(cluster) };
+            if (order.Time is not null && PointTime.Parse(order.Time) is null)
+                throw new CommandException(ExitCode.Usage, $"--time {order.Time}: {PointTime.Advice}");
             if (parsed.GetValue(replace))
                 order = order with { Replace = true };
             if (parsed.GetValue(skip) is [_, ..] skipped)

@@ -1,4 +1,5 @@
 using Actors.Backups;
+using Actors.Clustering;
 
 namespace Actors.TestKit;
 
@@ -25,7 +26,7 @@ internal sealed class BackupRules(SimCluster cluster, SimBucket bucket, CauseCha
     /// <summary>True for the request with which a backup begins. It comes again after the listings of chunks.</summary>
     public static bool ListsBackups(string verb, string path) => verb is "list" && path.EndsWith("/backups", StringComparison.Ordinal);
 
-    public static bool IsManifest(string path) => path.EndsWith(".json", StringComparison.Ordinal);
+    public static bool IsManifest(string path) => path.EndsWith(".json", StringComparison.Ordinal) && !IncrementRules.IsOfIncrement(path);
 
     /// <summary>The target for the node with this time. It notes when each backup began.</summary>
     public BackupRepository TargetFor(TimeProvider time)
@@ -33,7 +34,8 @@ internal sealed class BackupRules(SimCluster cluster, SimBucket bucket, CauseCha
         var (listed, begun) = (0, 0);
         return bucket.From(cluster.Simulation, time, (verb, path) =>
         {
-            if (ListsBackups(verb, path))
+            // An increment lists the backups too, maybe after the cut of a backup that runs.
+            if (ListsBackups(verb, path) && (Increments is null || BackupRecord.In(cluster.Root).Holder == 0))
                 listed = chains.Answers;
             else if (path.Contains("/chunks/", StringComparison.Ordinal) && verb is "list")
                 begun = listed;
@@ -42,8 +44,12 @@ internal sealed class BackupRules(SimCluster cluster, SimBucket bucket, CauseCha
         });
     }
 
+    /// <summary>Null in a run without increments.</summary>
+    public IncrementRules? Increments { get; init; }
+
     public void Check()
     {
+        Increments?.Check();
         var fresh = bucket.Files.Keys.Where(IsManifest).Except(_seen.Keys).ToList();
         fresh.ForEach(path => _seen[path] = Manifest.Decode(path, bucket.Files[path], bucket.Direct.Cipher));
         foreach (var manifest in Kept)

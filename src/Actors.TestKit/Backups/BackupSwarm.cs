@@ -9,7 +9,7 @@ namespace Actors.TestKit;
 /// <summary>
 /// A cluster backs itself up by a schedule, while clients write <see cref="CauseChains"/> and shards split, merge and move.
 /// <see cref="BackupRules"/> must hold. A part of one backup is then restored under another name.
-/// The faults and the schedule last through both.
+/// The faults and the schedule last through both. Half of the runs have increments, with <see cref="IncrementUpsets"/>.
 /// </summary>
 internal sealed class BackupSwarm : WholeNodeSwarm
 {
@@ -25,18 +25,23 @@ internal sealed class BackupSwarm : WholeNodeSwarm
 
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(30);
 
-    private readonly SimBucket _bucket = new() { ChunkBytes = 128 };
+    private readonly SimBucket _bucket;
     private readonly CauseChains _chains;
     private readonly BackupRules _rules;
+    private readonly IncrementUpsets? _upsets;
     private readonly HashSet<UInt128> _cuts = [];
 
     private BackupSwarm(SimCluster cluster)
         : base(cluster)
     {
         var plan = new BackupPlan { Every = Seconds(2, 5), Keep = Seconds(1, _random.Chance(0.5) ? 4 : 20), HoldLimit = Seconds(0.2, 2) };
-        cluster.Settings = DrawSettings(plan);
+        var hasIncrements = IncrementRules.AreOn(_simulation);
+        _bucket = new SimBucket { ChunkBytes = hasIncrements ? 1024 : 128 };
+        var increments = new IncrementRules(cluster, _bucket);
+        cluster.Settings = DrawSettings(hasIncrements ? increments.AddTo(plan with { Every = 3 * plan.Every }) : plan);
         _chains = new CauseChains(_simulation, [Orders, Orders, .. cluster.Settings.Groups.Select(group => group.Id.Value)]);
-        _rules = new BackupRules(cluster, _bucket, _chains, plan.Keep.Value);
+        _rules = new BackupRules(cluster, _bucket, _chains, plan.Keep.Value) { Increments = hasIncrements ? increments : null };
+        _upsets = hasIncrements ? new IncrementUpsets(cluster, increments, Orders) : null;
         _bucket.Key = new byte[_random.Chance(0.2) ? BackupCipher.LeastKeyBytes : 0];
         _bucket.OnRequest = (verb, path) => OnRequest(verb, path, Orders);
         _simulation.Network.Arrived += (_, _, message) => OnMessage(message);
@@ -86,6 +91,8 @@ internal sealed class BackupSwarm : WholeNodeSwarm
             Start(node => _chains.WriteAsync(node, 2));
             if (_random.Chance(0.3))
                 Start(ToggleAsync);
+            if (_upsets is not null)
+                Start(_upsets.ChangeAsync);
             _simulation.RunFor(Seconds(0, 2));
         }
 
@@ -96,7 +103,7 @@ internal sealed class BackupSwarm : WholeNodeSwarm
             _rules.Check();
             return _rules.Kept.Any() ? null : $"{BackupRecord.In(_cluster.Root)}";
         });
-        return Any([.. _rules.Kept]);
+        return Any([.. _rules.Kept, .. _rules.Increments?.Kept ?? []]);
     }
 
     // When the key is gone again, a backup needs a chunk that an earlier one had.
@@ -109,9 +116,9 @@ internal sealed class BackupSwarm : WholeNodeSwarm
 
     private void Restore(Manifest backup)
     {
-        if (backup.Parts.Count == 0)
+        if (backup.Parts.Where(each => each.Name != Scribbles.Group).ToList() is not [_, ..] parts)
             return;     // it is from before the first group
-        var part = _random.Chance(0.7) ? backup.Parts[^1] : Any(backup.Parts);
+        var part = _random.Chance(0.7) ? parts[^1] : Any(parts);
         var options = new RestoreOptions { Backup = backup.Id, Selection = BackupSelection.Of(part.Name, part.IsKeyspace), As = Again };
         var source = new SimBucket { Key = _bucket.Key, OnRequest = (verb, path) => OnRequest(verb, path, Again) };
         _bucket.Files.ToList().ForEach(file => source.Files.Add(file.Key, file.Value));
@@ -133,6 +140,7 @@ internal sealed class BackupSwarm : WholeNodeSwarm
             _rules.Check();
             return _rules.HasSavedCopy ? null : $"{BackupRecord.In(_cluster.Root)}";
         });
+        _upsets?.LoseWrites(_rules.Check);
         RequireNoThrow();
     }
 
@@ -217,7 +225,7 @@ internal sealed class BackupSwarm : WholeNodeSwarm
         {
             var operation = Operation.Decode(request.Payload);
             if (operation.Kind is OperationKind.Hold && _cuts.Add(operation.Backup))
-                Start(node => _chains.WriteAsync(node, 6));
+                Start(node => Task.WhenAll(_chains.WriteAsync(node, 6), _upsets?.ChangeAsync(node) ?? Task.CompletedTask));
             var isHold = operation.Kind is OperationKind.Hold;
             if (operation.Kind is OperationKind.Hold or OperationKind.BeginRestore && IsMoving(isHold ? Orders : Again))
                 _simulation.Reached(isHold ? HeldInMove : ClosedInMove);
@@ -239,6 +247,8 @@ internal sealed class BackupSwarm : WholeNodeSwarm
             throw new TransientTargetException("the target is busy");
         var isDeletion = verb is "delete" && path.Contains("/chunks/", StringComparison.Ordinal);
         var isManifest = verb is "write" && BackupRules.IsManifest(path);
+        if (verb is "write" && IncrementRules.IsOfIncrement(path) && MayStrike(0.1, BackupRecord.IncrementsKey))
+            return Seconds(1, 20);
         if (!MayStrike(isDeletion || isManifest ? 0.8 : 0.01))
             return _random.Chance(_accidents / 50) ? throw new IOException("the target is away") : Seconds(0, 0.01);
         if (isDeletion || isManifest)
@@ -247,13 +257,13 @@ internal sealed class BackupSwarm : WholeNodeSwarm
     }
 
     /// <summary>Sometimes kills the coordinator, or pauses it until it has lost its lock.</summary>
-    private bool MayStrike(double weight)
+    private bool MayStrike(double weight, string key = BackupRecord.Key)
     {
         if (!_random.Chance(weight * _accidents))
             return false;
         _simulation.After(Seconds(0, 0.01), () =>
         {
-            var member = Awake.Find(each => each.Name == BackupRecord.In(_cluster.Root).Node);
+            var member = Awake.Find(each => each.Name == BackupRecord.In(_cluster.Root, key).Node);
             if (_random.Chance(0.85))
                 member?.Start();
             else

@@ -32,21 +32,27 @@ internal sealed class SimBucket : IBackupTarget
         new(new Remote(this, simulation, time, sent), [new(Key)], time) { ChunkBytes = ChunkBytes };
 
     /// <summary>The entries in a backup of key-value groups and keyspaces.</summary>
-    public List<(string Part, string Key, long Revision)> EntriesOf(string backup) => RowsOf(backup).ConvertAll(row =>
-    {
-        KeyValueCodec.ReadRecord(row.Value, out var revision);
-        return (row.Part.Name, Encoding.UTF8.GetString(row.Key.AsSpan(row.Part.Order?.LengthIn(row.Key) ?? 0)), revision);
-    });
-
-    /// <summary>The rows of the state machines in a backup.</summary>
-    public List<(SavedPart Part, byte[] Key, byte[] Value)> RowsOf(string backup)
-    {
-        var (repository, rows) = (Direct, new List<(SavedPart, byte[], byte[])>());
-        var manifest = repository.ChooseAsync(backup, new(), default).GetAwaiter().GetResult();
-        var reader = new ChunkReader(repository, manifest, new StepMeter("", 0, null, repository.Time), default);
-        foreach (var part in manifest.Parts)
+    public List<(string Part, string Key, long Revision)> EntriesOf(string backup) =>
+        RowsOf(backup).FindAll(row => row.Part.Name != Scribbles.Group).ConvertAll(row =>
         {
-            reader.ReadAsync(part.Chunks, pairs =>
+            KeyValueCodec.ReadRecord(row.Value, out var revision);
+            return (row.Part.Name, Encoding.UTF8.GetString(row.Key.AsSpan(row.Part.Order?.LengthIn(row.Key) ?? 0)), revision);
+        });
+
+    /// <summary>A backup, or an increment with all that it builds on.</summary>
+    public Chain ChainOf(string point) => Direct.ChooseAsync(new RestoreOptions { Backup = point }, default).GetAwaiter().GetResult();
+
+    /// <summary>The rows of the state machines in a backup, or at an increment.</summary>
+    public List<(SavedPart Part, byte[] Key, byte[] Value)> RowsOf(string backup) => RowsOf(ChainOf(backup));
+
+    /// <inheritdoc cref="RowsOf(string)"/>
+    public List<(SavedPart Part, byte[] Key, byte[] Value)> RowsOf(Chain chain)
+    {
+        var rows = new List<(SavedPart, byte[], byte[])>();
+        var reader = new LayerReader(Direct, StepMeter.Silent, default);
+        foreach (var part in chain.Point.Parts)
+        {
+            reader.ReadAsync(chain.LayersOf(part), null, pairs =>
             {
                 foreach (var (key, value) in pairs)
                     rows.Add((part, key[1..], value));

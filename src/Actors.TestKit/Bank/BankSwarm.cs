@@ -10,6 +10,7 @@ namespace Actors.TestKit;
 /// <see cref="BankClients"/> move money and pay orders while shards split, merge and move. Each backup gets a <see cref="BankAudit"/>.
 /// Some runs then go back to a backup, in one of the ways of <see cref="Recovery"/>, and continue under the same faults.
 /// In half of the runs the accounts run once, with random results. In a quarter they switch to that.
+/// Half of the runs have increments. They must keep the <see cref="IncrementRules"/>, and get audits and restores like backups.
 /// </summary>
 internal sealed class BankSwarm : WholeNodeSwarm
 {
@@ -22,6 +23,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
     private const string Replaced = "a backup replaced the keyspace";
     private const string RestoredRandom = "random results were restored";
     private const string RestoredPayment = "an order that waited for its charge was restored";
+    private const string RestoredIncrement = "an increment was restored";
     private const string Vault = "vault";
 
     private static readonly BackupSelection Accounts = new(BackupScope.Keyspace, BankAccount.Keyspace);
@@ -34,6 +36,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
     private readonly SimBucket _bucket = new() { ChunkBytes = 16 << 10 };
     private readonly List<BankAudit> _audits = [];
     private readonly BankClients _clients;
+    private readonly IncrementRules? _increments;
     private readonly SimPayments _payments;
     private readonly NodeId _wrongClock;
     private readonly Recovery _recovery;
@@ -50,6 +53,8 @@ internal sealed class BankSwarm : WholeNodeSwarm
     {
         var commit = Any([CommitRule.All, CommitRule.Majority, CommitRule.Majority]);
         _outboxLimit = Any([1, 4, 10_000, 10_000]);
+        var increments = new IncrementRules(cluster, _bucket);
+        _increments = IncrementRules.AreOn(_simulation) ? increments : null;
         cluster.Settings = DrawSettings(commit);
         var releases = _simulation.RandomFor("releases");
         var first = releases.Chance(0.5) ? AppRelease.Random : AppRelease.Everywhere;
@@ -68,7 +73,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
         string[] cases =
         [
             Returned, Expired, Released, StepInMove, RestoredMessage, RestoredAlone, RestoredRandom, RestoredPayment, Replaced,
-            BankClients.FullOutbox,
+            RestoredIncrement, BankClients.FullOutbox,
         ];
         foreach (var name in cases)
             _simulation.Sometimes(name);
@@ -109,7 +114,11 @@ internal sealed class BankSwarm : WholeNodeSwarm
         if (accounts.Shards == 1 && _simulation.RandomFor("order").Chance(0.5))
             accounts = accounts with { IsSorted = true };
         var states = new StateHistory(_simulation);
-        return settings with { Keyspaces = [accounts], Parts = parts => states.Watch(SimSettings.WithPatientRoot(parts)) };
+        var schedule = _increments?.AddTo(new BackupPlan { Every = 2 * Duration });
+        return settings with { Keyspaces = [accounts], Parts = parts => states.Watch(SimSettings.WithPatientRoot(Scheduled(parts))) };
+
+        NodeParts Scheduled(NodeParts parts) =>
+            schedule is null ? parts : parts with { Backups = schedule with { To = _bucket.From(_simulation, parts.Time) } };
 
         GroupSettings Change(GroupSettings group) => group with { Commit = commit, LogLimitBytes = 8_000 };
     }
@@ -169,6 +178,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
     {
         for (_closesAt = _simulation.Now + duration; _simulation.Now < _closesAt; _simulation.RunFor(Seconds(0, 0.5)))
         {
+            _increments?.Check();
             if (_random.Chance(0.08))
                 Start(node => ReshapeAsync(node, BankAccount.Keyspace));
             if (_random.Chance(0.1))
@@ -182,15 +192,35 @@ internal sealed class BankSwarm : WholeNodeSwarm
     private async Task AuditAsync(ClusterNode node)
     {
         var known = _clients.Applied.ToList();
-        var backup = await node.Admin.BackupAsync(_bucket.From(_simulation, node.Time), new BackupOptions()).ConfigureAwait(false);
+        var point = _increments is not null && _random.Chance(0.7)
+            ? await NextIncrementAsync(node).ConfigureAwait(false)
+            : (await node.Admin.BackupAsync(_bucket.From(_simulation, node.Time), new BackupOptions()).ConfigureAwait(false)).Id;
 
         // A node's job would catch the failure of a check.
         _simulation.After(TimeSpan.Zero, () =>
         {
-            _audits.Add(new BankAudit(_simulation, _bucket, backup.Id));
+            _increments?.Check();
+            _audits.Add(new BankAudit(_simulation, _bucket, point));
             _audits[^1].Check(known, _clients.Refused, _payments);
             _clients.Applied.UnionWith(_audits[^1].Books);
         });
+    }
+
+    /// <summary>The id of an increment that has begun after the call. The one before it may have begun earlier.</summary>
+    private static async Task<string> NextIncrementAsync(ClusterNode node)
+    {
+        var ids = new List<string>();
+        for (var start = node.Time.GetTimestamp(); node.Time.GetElapsedTime(start) < Duration;)
+        {
+            var id = BackupRecord.In(await node.Root!.Table.ReadAsync().ConfigureAwait(false), BackupRecord.IncrementsKey).LastGoodId;
+            if (!ids.Contains(id))
+                ids.Add(id);
+            if (ids is [_, _, var later])
+                return later;
+            await Task.Delay(TimeSpan.FromMilliseconds(250), node.Time).ConfigureAwait(false);
+        }
+
+        throw new OperationFailedException(Outcome.Unavailable, "no increment was made");
     }
 
     private void Restore(BankAudit saved, FaultPlan plan)
@@ -205,7 +235,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
                 break;
             case Recovery.EachPart:
                 LoseAllDisks(plan);
-                foreach (var part in _bucket.Backups.Single(backup => backup.Id == saved.Backup).Parts)
+                foreach (var part in _bucket.ChainOf(saved.Backup).Point.Summary.Parts)
                     Restore(options with { Selection = part });
                 break;
             default:
@@ -215,6 +245,8 @@ internal sealed class BankSwarm : WholeNodeSwarm
         }
 
         _clients.GoBackTo(saved);
+        if (BackupSerial.IsOfIncrement(saved.Backup))
+            _simulation.Reached(RestoredIncrement);
         if (saved.Messages > 0)
             _simulation.Reached(RestoredMessage);
         if (saved.Effects.Count > 0)

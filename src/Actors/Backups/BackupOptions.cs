@@ -70,14 +70,20 @@ public sealed record RestoreOptions
     public BackupSelection Selection { get; init; } = new();
 
     /// <summary>
-    /// The id of the backup. By default the newest one that has the selection, if only one cluster has made such backups.
+    /// The id of the backup or increment. By default the newest one that has the selection, if only one cluster has made such backups.
     /// </summary>
     public string? Backup { get; init; }
+
+    /// <summary>Takes the last backup or increment at or before this time. It excludes <see cref="Backup"/>.</summary>
+    public DateTimeOffset? Time { get; init; }
+
+    /// <summary>The name or id of the cluster whose data is restored, if the target has several.</summary>
+    public string? Cluster { get; init; }
 
     /// <summary>Another name for the selected group, keyspace or journal.</summary>
     public string? As { get; init; }
 
-    /// <summary>True to delete all keys that the selected keyspace has now. It needs <see cref="Backup"/>.</summary>
+    /// <summary>True to delete all keys that the selected keyspace has now. It needs <see cref="Backup"/> or <see cref="Time"/>.</summary>
     public bool Replace { get; init; }
 
     /// <summary>The groups and keyspaces that a restore of everything leaves out.</summary>

@@ -1,4 +1,3 @@
-using Actors.Replication;
 using Actors.Replication.Operations;
 using static Actors.Replication.Operations.GroupOperator;
 
@@ -12,8 +11,6 @@ internal sealed record BackupOwner(string ClusterId, Func<string, bool> HasRecor
 /// <remarks>Each failure is an <see cref="OperationFailedException"/> with one line.</remarks>
 public sealed class BackupRepository
 {
-    private const string Extension = ".json";
-
     /// <summary>Touches nothing yet.</summary>
     /// <param name="target">Where the files are.</param>
     /// <param name="key">At least 32 random bytes that encrypt the backups. Empty for no encryption.</param>
@@ -60,38 +57,25 @@ public sealed class BackupRepository
     /// <summary>The usual size of a chunk. With another size, no earlier chunk is used again.</summary>
     internal int ChunkBytes { get; init; } = 1 << 20;
 
-    /// <summary>The backups of all clusters, oldest first. It reads only the manifests, and needs no key.</summary>
+    /// <summary>The full backups of all clusters, oldest first. It reads only their manifests, and needs no key.</summary>
     public async Task<IReadOnlyList<BackupSummary>> ListAsync(CancellationToken cancellation = default) =>
-        await WithPresentKeys()
-            .DescribeAsync(await FindAsync(null, cancellation).ConfigureAwait(false), _ => Task.CompletedTask, cancellation)
-            .ConfigureAwait(false);
+        await new BackupSurvey(WithPresentKeys(), cancellation).ListAsync().ConfigureAwait(false);
+
+    /// <summary>The times that increments cover, for each cluster. It reads no manifest, and leaves out what a check has found bad.</summary>
+    public Task<IReadOnlyList<BackupSpan>> ListSpansAsync(CancellationToken cancellation = default) =>
+        new BackupSurvey(this, cancellation).SpansAsync();
 
     /// <summary>Reads every chunk. <see cref="BackupSummary.Damage"/> says for each backup why it cannot be restored.</summary>
-    /// <remarks>It marks each bad chunk in the target, so that no new backup uses it.</remarks>
-    /// <param name="backup">The id of a backup; null for all. A chunk that several have is read once.</param>
+    /// <remarks>
+    /// It marks each bad chunk in the target, so that no new backup uses it. The first bad increment of a backup follows that backup in
+    /// the result.
+    /// </remarks>
+    /// <param name="backup">The id of a backup, or of one of its increments; null for all. A chunk that several have is read once.</param>
     /// <param name="progress">Starts again for each backup.</param>
     /// <param name="cancellation">Stops the check.</param>
     public async Task<IReadOnlyList<BackupSummary>> CheckAsync(
-        string? backup = null, IProgress<BackupProgress>? progress = null, CancellationToken cancellation = default)
-    {
-        var keyed = WithPresentKeys();
-        var damages = new Dictionary<(string Folder, string Name), string?>();
-        var found = await FindAsync(backup, cancellation).ConfigureAwait(false);
-        return found.Count == 0 ? throw Refused($"{Name} has no backups") : await keyed.DescribeAsync(found, ReadAllAsync, cancellation)
-            .ConfigureAwait(false);
-
-        async Task ReadAllAsync(Manifest manifest)
-        {
-            var folder = manifest.ChunkFolder;
-            var names = manifest.Chunks.Where(name => !damages.ContainsKey((folder, name))).ToList();
-            var share = (double)names.Count / Math.Max(1, manifest.Chunks.Count());
-            var meter = new StepMeter("checking", (long)(share * manifest.Summary.Bytes), progress, Time);
-            var reader = new ChunkReader(keyed, manifest, meter, cancellation);
-            await reader.CheckAsync(names, (name, damage) => damages[(folder, name)] = damage).ConfigureAwait(false);
-            if (manifest.Chunks.Select(name => damages[(folder, name)]).FirstOrDefault(damage => damage is not null) is { } first)
-                throw Refused($"backup {manifest.Id} {first}");
-        }
-    }
+        string? backup = null, IProgress<BackupProgress>? progress = null, CancellationToken cancellation = default) =>
+        await new BackupSurvey(WithPresentKeys(), cancellation).CheckAsync(backup, progress).ConfigureAwait(false);
 
     /// <summary>A copy with the keys that the files have now. An operation uses one copy from its beginning to its end.</summary>
     internal BackupRepository WithPresentKeys()
@@ -127,72 +111,56 @@ public sealed class BackupRepository
             + (Cipher.KeyFile is "" ? "" : $", or put it beside the key file as {Cipher.KeyFile}.old-{manifest.KeyId}"),
     });
 
-    /// <summary>The manifest to restore. See <see cref="RestoreOptions.Backup"/>.</summary>
-    internal async Task<Manifest> ChooseAsync(string? id, BackupSelection selection, CancellationToken cancellation)
+    internal BackupCipher? FindCipher(Manifest manifest) => Ciphers.FirstOrDefault(cipher => cipher.KeyId == manifest.KeyId);
+
+    /// <summary>The point to restore. See <see cref="RestoreOptions.Backup"/>.</summary>
+    internal async Task<Chain> ChooseAsync(RestoreOptions options, CancellationToken cancellation)
     {
-        var found = await FindAsync(id, cancellation).ConfigureAwait(false);
+        var (id, selection) = (options.Backup, options.Selection);
+        var points = await PointsAsync(withIncrements: id is null || BackupSerial.IsOfIncrement(id), cancellation).ConfigureAwait(false);
         var manifest = id is null
-            ? await new BackupChoice(this, selection, cancellation).ChooseAsync(found).ConfigureAwait(false)
-            : await ReadAsync(found[0].Cluster, id, cancellation).ConfigureAwait(false);
+            ? await new BackupChoice(this, options, cancellation).ChooseAsync(points).ConfigureAwait(false)
+            : await ReadAsync(Find(id, points), cancellation).ConfigureAwait(false);
         var needsParts = id is not null && selection.Scope is not BackupScope.All;
         if (manifest is null || (needsParts && !manifest.PartsOf(selection).Any()))
             throw Refused($"backup {id} lacks {selection}: see 'actors backups list'");
-        _ = CipherOf(manifest);
-        return manifest;
+        return await Chain.ReadAsync(this, manifest, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Null when the backup was removed meanwhile.</summary>
-    internal async Task<Manifest?> ReadAsync(string cluster, string id, CancellationToken cancellation) =>
-        await Target.ReadAsync(Manifest.PathOf(cluster, id), Manifest.MaxBytes, cancellation).ConfigureAwait(false) is { } file
-            ? Manifest.Decode(Manifest.PathOf(cluster, id), file, Ciphers)
+    internal StoredPoint Find(string id, List<StoredPoint> points) =>
+        points.Find(point => point.Id == id) ?? throw Refused($"{Name} has no backup {id}: see 'actors backups list'");
+
+    /// <summary>Null when the point was removed meanwhile.</summary>
+    internal async Task<Manifest?> ReadAsync(StoredPoint point, CancellationToken cancellation) =>
+        await Target.ReadAsync(point.Path, Manifest.MaxBytes, cancellation).ConfigureAwait(false) is { } file
+            ? Manifest.Decode(point.Path, file, Ciphers)
             : null;
 
     internal Task<IEnumerable<string>> IdsAsync(string cluster, CancellationToken cancellation) =>
-        IdsAsync(cluster, Extension, cancellation);
+        IdsAsync(cluster, Manifest.Extension, cancellation);
 
     internal async Task<IEnumerable<string>> IdsAsync(string cluster, string extension, CancellationToken cancellation) =>
         from file in await Target.ListAsync($"{cluster}/backups", cancellation).ConfigureAwait(false)
         where file.EndsWith(extension, StringComparison.Ordinal)
         let id = file[..^extension.Length]
-        where id.Length > 0 && id.All(c => c == '-' || char.IsAsciiHexDigitLower(c))
+        where Manifest.IsId(id)
         select id;
 
-    private async Task<List<(string Cluster, string Id)>> FindAsync(string? id, CancellationToken cancellation)
+    /// <summary>The points of all clusters, oldest first.</summary>
+    internal async Task<List<StoredPoint>> PointsAsync(bool withIncrements, CancellationToken cancellation)
     {
-        var found = new List<(string Cluster, string Id)>();
+        var points = new List<StoredPoint>();
         foreach (var cluster in (await Target.ListAsync("", cancellation).ConfigureAwait(false)).Where(name => Manifest.IsHex(name, 32)))
-            found.AddRange((await IdsAsync(cluster, cancellation).ConfigureAwait(false)).Select(each => (cluster, each)));
-        found.RemoveAll(each => id is not null && each.Id != id);
-        return found.Count == 0 && id is not null
-            ? throw Refused($"{Name} has no backup {id}: see 'actors backups list'")
-            : [.. found.OrderBy(each => each.Id, StringComparer.Ordinal)];
-    }
-
-    private async Task<List<BackupSummary>> DescribeAsync(
-        List<(string Cluster, string Id)> backups, Func<Manifest, Task> check, CancellationToken cancellation)
-    {
-        var summaries = new List<BackupSummary>();
-        foreach (var (cluster, id) in backups)
         {
-            var summary = new BackupSummary(id, cluster, default) { IsOfTwin = IsOfTwin(cluster, id) };
-            try
-            {
-                if (await ReadAsync(cluster, id, cancellation).ConfigureAwait(false) is not { } manifest)
-                    continue;
-                summary = manifest.Summary with { IsOfTwin = summary.IsOfTwin, KeyFile = FindCipher(manifest)?.KeyFile ?? "" };
-                await check(manifest).ConfigureAwait(false);
-                summaries.Add(summary);
-            }
-            catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
-            {
-                // The schedule may have removed it during the check.
-                if (backups.Count == 1 || (await IdsAsync(cluster, cancellation).ConfigureAwait(false)).Contains(id))
-                    summaries.Add(summary with { Damage = e.Message });
-            }
+            points.AddRange((await IdsAsync(cluster, cancellation).ConfigureAwait(false)).Select(id => new StoredPoint(cluster, id)));
+
+            // The tool of 0.2.0 hides that folder in a target that it lends, and so restores full backups.
+            if (!withIncrements || !(await Target.ListAsync(cluster, cancellation).ConfigureAwait(false)).Contains(ChainFolder.Parent))
+                continue;
+            foreach (var chain in await ChainFolder.ListAsync(Target, cluster, cancellation).ConfigureAwait(false))
+                points.AddRange(await chain.PointsAsync(Target, cancellation).ConfigureAwait(false));
         }
 
-        return summaries;
+        return [.. points.OrderBy(point => point.Id, StringComparer.Ordinal)];
     }
-
-    private BackupCipher? FindCipher(Manifest manifest) => Ciphers.FirstOrDefault(cipher => cipher.KeyId == manifest.KeyId);
 }

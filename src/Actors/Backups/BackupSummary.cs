@@ -1,7 +1,7 @@
 namespace Actors.Backups;
 
 /// <summary>The description of a backup in a <see cref="BackupRepository"/>.</summary>
-/// <param name="Id">Its time in UTC, and a random part.</param>
+/// <param name="Id">Its time in UTC, and a random part. The id of an increment ends with "-i".</param>
 /// <param name="ClusterId">The id of the cluster, which is also the name of its folder.</param>
 /// <param name="Time">The moment of the backup, by the clocks of most nodes.</param>
 public sealed record BackupSummary(string Id, string ClusterId, DateTimeOffset Time)
@@ -23,6 +23,9 @@ public sealed record BackupSummary(string Id, string ClusterId, DateTimeOffset T
 
     /// <summary>The size of the chunks that this backup has added to the target.</summary>
     public long UploadedBytes { get; init; }
+
+    /// <summary>The number of increments that build on this backup. Only a listing and a check count them.</summary>
+    public int Increments { get; init; }
 
     /// <summary>True when it needs a key.</summary>
     public bool IsEncrypted { get; init; }
@@ -46,8 +49,9 @@ public sealed record BackupSummary(string Id, string ClusterId, DateTimeOffset T
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>The words with which each restore says where its data is from.</summary>
-    internal static string SourceOf(string clusterName, string clusterId, DateTimeOffset time) =>
-        clusterName is "" ? $"of cluster {clusterId}, as of {time:u}" : $"of cluster '{clusterName}' ({clusterId}), as of {time:u}";
+    internal static string SourceOf(string clusterName, string clusterId, DateTimeOffset time) => clusterName is ""
+        ? $"of cluster {clusterId}, as of {PointTime.Text(time)}"
+        : $"of cluster '{clusterName}' ({clusterId}), as of {PointTime.Text(time)}";
 }
 
 /// <summary>How far a step has come.</summary>
@@ -68,6 +72,18 @@ public sealed record BackupStatus
 
     /// <summary><c>actors.backup.every</c> of this node; null without a schedule.</summary>
     public TimeSpan? Every { get; init; }
+
+    /// <summary><c>actors.backup.increment-every</c> of this node; null without increments.</summary>
+    public TimeSpan? IncrementEvery { get; init; }
+
+    /// <summary>The time of the oldest backup with increments that the target still has; null without one.</summary>
+    public DateTimeOffset? FirstPointTime { get; init; }
+
+    /// <summary>The time of the newest increment or good backup. A disaster loses the writes after it.</summary>
+    public DateTimeOffset? LastPointTime { get; init; }
+
+    /// <summary>Why the last increment has failed; usually empty.</summary>
+    public string IncrementFailure { get; init; } = "";
 
     /// <summary>Why the last scheduled backup has failed; usually empty.</summary>
     public string Failure { get; init; } = "";

@@ -6,9 +6,15 @@ using Actors.Wire;
 namespace Actors.Backups;
 
 /// <summary>Cuts the pairs of a backup into chunks, and uploads those that the target does not have whole.</summary>
-/// <remarks>The hash of a key decides whether a chunk ends there. So a change moves no ends, except those near it.</remarks>
+/// <remarks>
+/// The hash of a key decides whether a chunk ends there. So a change moves no ends, except those near it.
+/// An increment shares no chunks, so it lists none. Its chunks are small, because a restore holds one of each increment.
+/// </remarks>
 internal sealed class ChunkWriter(BackupRepository repository, Manifest begun, CancellationToken cancellation)
 {
+    /// <summary>It stands for the length of a value.</summary>
+    public const int Deletion = -1;
+
     private const int MostUploads = 4;
 
     private readonly Queue<(Task Upload, ByteWriter File)> _uploads = [];
@@ -22,6 +28,8 @@ internal sealed class ChunkWriter(BackupRepository repository, Manifest begun, C
     private long _bytes;
     private long _uploaded;
 
+    private bool IsIncrement => begun.Increment is not null;
+
     /// <summary>Adds the next pieces of the present part. Returns the size of their keys and values.</summary>
     public async Task<long> AddAsync(IReadOnlyList<StatePiece> pieces)
     {
@@ -31,7 +39,7 @@ internal sealed class ChunkWriter(BackupRepository repository, Manifest begun, C
             if (piece.Offset == 0)
             {
                 _chunk.Block(piece.Key.Span);
-                _chunk.Int32(piece.Total);
+                _chunk.Int32(piece.IsDeletion ? Deletion : piece.Total);
                 (_keys, _bytes) = (_keys + 1, _bytes + piece.Key.Length);
             }
 
@@ -58,7 +66,7 @@ internal sealed class ChunkWriter(BackupRepository repository, Manifest begun, C
     {
         await Task.WhenAll(_uploads.Select(each => each.Upload)).ConfigureAwait(false);
         var listed = await ListAsync().ConfigureAwait(false);
-        if (!_sizes.Keys.All(HasArrived))
+        if (!IsIncrement && !_sizes.Keys.All(HasArrived))
             throw GroupOperator.Refused($"{repository.Name} has lost chunks during the backup: check the target, and back up again");
         return begun with { Parts = _parts, UploadedBytes = _uploaded };
 
@@ -68,7 +76,7 @@ internal sealed class ChunkWriter(BackupRepository repository, Manifest begun, C
 
     private bool EndsChunk(in StatePiece last)
     {
-        var usual = repository.ChunkBytes;
+        var usual = IsIncrement ? repository.ChunkBytes / 4 : repository.ChunkBytes;
         return _chunk.Length >= 4 * usual || (_chunk.Length >= usual / 4
             && (long)(XxHash3.HashToUInt64(last.Key.Span) % (ulong)(usual - (usual / 4))) < last.Key.Length + last.Total);
     }
@@ -105,7 +113,8 @@ internal sealed class ChunkWriter(BackupRepository repository, Manifest begun, C
         await deletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task<Dictionary<string, TargetEntry>> ListAsync() =>
-        (await repository.Target.ListEntriesAsync(begun.ChunkFolder, cancellation).ConfigureAwait(false))
+    private async Task<Dictionary<string, TargetEntry>> ListAsync() => IsIncrement
+        ? []
+        : (await repository.Target.ListEntriesAsync(begun.ChunkFolder, cancellation).ConfigureAwait(false))
             .DistinctBy(entry => entry.Name).ToDictionary(entry => entry.Name);
 }

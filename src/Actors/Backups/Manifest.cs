@@ -27,6 +27,18 @@ internal sealed record SavedPart(string Name, string StateMachine, int MachineLe
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SavedRevisions? Revisions { get; init; }
 
+    /// <summary>The id of the group at each of the <see cref="SavedRevisions.Places"/>. Null unless increments can build on it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Owners { get; init; }
+
+    /// <summary>In an increment: the ranges in which no row of an earlier point counts. Null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SavedBoundaries? Replaced { get; init; }
+
+    /// <summary>In an increment: true when an earlier point of the chain has keys.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HadKeys { get; init; }
+
     /// <summary>As <c>actors create</c> takes them.</summary>
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 
@@ -40,6 +52,8 @@ internal sealed record SavedPart(string Name, string StateMachine, int MachineLe
     public IReadOnlyList<string> Chunks { get; init; } = [];
 
     internal bool IsKeyspace => Order is not null;
+
+    internal bool HasKeys => Keys > 0 || HadKeys;
 }
 
 /// <summary>The file that makes a backup exist. It is written last.</summary>
@@ -49,12 +63,15 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
 {
     public const int MaxBytes = 256 << 20;
 
+    public const string Extension = ".json";
+
     public const string DraftExtension = ".draft";
 
     /// <summary>An empty file with a chunk's name and this extension says that the chunk was found bad.</summary>
     public const string BadExtension = ".bad";
 
-    private const int Format = 1;
+    private const int FullFormat = 1;
+    private const int IncrementFormat = 2;
 
     private static readonly JsonSerializerOptions Json = new()
     {
@@ -79,6 +96,14 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Retired { get; init; }
 
+    /// <summary>The id of its cut. Null unless the replicas have noted their changes from there on, so that increments can follow.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UInt128? Cut { get; init; }
+
+    /// <summary>Null for a full backup.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IncrementLink? Increment { get; init; }
+
     public long UploadedBytes { get; init; }
 
     public IReadOnlyList<SavedPart> Parts { get; init; } = [];
@@ -88,12 +113,15 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
     /// <summary>False for the result of <see cref="ShardFiles"/>, which has each shard at another moment.</summary>
     internal bool IsConsistentCut => Generation != ShardFiles.Generation;
 
-    internal string Path => PathOf(ClusterId, Id);
+    /// <summary>Null for a full backup.</summary>
+    internal ChainFolder? Chain => Increment is null ? null : new ChainFolder(ClusterId, Increment.Base);
+
+    internal string Path => new StoredPoint(ClusterId, Id, Chain).Path;
 
     /// <summary>A copy that is written first. It only keeps the chunks from being removed.</summary>
     internal string DraftPath => DraftPathOf(ClusterId, Id);
 
-    internal string ChunkFolder => FormattableString.Invariant($"{ClusterId}/chunks/{Generation}");
+    internal string ChunkFolder => Chain?.Chunks ?? FormattableString.Invariant($"{ClusterId}/chunks/{Generation}");
 
     internal IEnumerable<string> Chunks => Parts.SelectMany(part => part.Chunks);
 
@@ -110,6 +138,11 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
         ClusterName = ClusterName,
     };
 
+    private int Format => Increment is null ? FullFormat : IncrementFormat;
+
+    /// <summary>True for the form that the id of a full backup has.</summary>
+    public static bool IsId(string id) => id.Length > 0 && id.All(c => c == '-' || char.IsAsciiHexDigitLower(c));
+
     /// <summary>Ids sort by their time.</summary>
     public static string IdOf(DateTimeOffset time, int random) =>
         string.Create(CultureInfo.InvariantCulture, $"{time.UtcDateTime:yyyyMMdd-HHmmss-fff}{random & 0xffff:x4}");
@@ -118,7 +151,7 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
     public static bool IsOlder(string id, TimeSpan age, DateTimeOffset at) =>
         age < at - DateTimeOffset.MinValue && string.CompareOrdinal(id, IdOf(at - age, 0)) < 0;
 
-    public static string PathOf(string cluster, string id) => $"{cluster}/backups/{id}.json";
+    public static string PathOf(string cluster, string id) => $"{cluster}/backups/{id}{Extension}";
 
     public static string DraftPathOf(string cluster, string id) => $"{cluster}/backups/{id}{DraftExtension}";
 
@@ -137,11 +170,12 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
         try
         {
             var signed = JsonSerializer.Deserialize<Signed>(file, Json) ?? throw new JsonException();
-            if (signed.Format != Format)
-                throw Refused($"{path} has format {signed.Format}, and this program reads format {Format}: use a later version");
+            if (signed.Format is not (FullFormat or IncrementFormat))
+                throw Refused($"{path} has format {signed.Format}, and this program reads up to format {IncrementFormat}: use a later version");
             var content = JsonMarshal.GetRawUtf8Value(signed.Backup);
             var plain = new BackupCipher([]);
             if (plain.SignatureOf(content) == signed.Checksum && signed.Backup.Deserialize<Manifest>(Json) is { } read
+                && read.Format == signed.Format
                 && (read.Path == path || read.DraftPath == path)
                 && IsAuthentic(read, content, signed.Signature)
                 && read.Parts.All(part => part is not null && Name.IsValid(part.Name)) && read.Chunks.All(name => IsHex(name, 64)))
@@ -161,6 +195,8 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
     }
 
     public IEnumerable<SavedPart> PartsOf(BackupSelection wanted) => Parts.Where(wanted.Includes);
+
+    public SavedPart? PartLike(SavedPart other) => Parts.FirstOrDefault(part => part.Name == other.Name && part.IsKeyspace == other.IsKeyspace);
 
     public byte[] Encode(BackupCipher cipher)
     {

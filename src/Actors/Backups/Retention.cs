@@ -8,13 +8,15 @@ namespace Actors.Backups;
 /// <summary>Finds what one cluster may remove from its own folder. No backup of that cluster may run meanwhile.</summary>
 internal static class Retention
 {
-    /// <summary>The paths of its own manifests and drafts that are too old, and of the chunks that no other one names.</summary>
+    /// <summary>The paths of its own manifests, drafts and increments that are too old, and of the chunks that no other one names.</summary>
     /// <param name="last">The last good backup. It stays, and so does the last one of each <see cref="Manifest.Retired"/> name.</param>
     /// <param name="ownGeneration">The folder that gets the cluster's new chunks.</param>
+    /// <param name="bases">The ids of the backups that may still get increments.</param>
     public static async Task<(List<string> Expired, List<string> Unused)> FindAsync(
-        BackupRepository repository, Manifest last, TimeSpan keep, long ownGeneration, CancellationToken cancellation)
+        BackupRepository repository, Manifest last, TimeSpan keep, long ownGeneration, string[] bases, CancellationToken cancellation)
     {
-        var (target, cluster, used, expired) = (repository.Target, last.ClusterId, PathsOf(last).ToHashSet(), new List<string>());
+        var chains = await ChainRetention.FindAsync(repository, last, keep, bases, cancellation).ConfigureAwait(false);
+        var (target, cluster, used, expired) = (repository.Target, last.ClusterId, PathsOf(last).ToHashSet(), chains.Expired);
         var drafts = await repository.IdsAsync(cluster, Manifest.DraftExtension, cancellation).ConfigureAwait(false);
         var backups = await repository.IdsAsync(cluster, cancellation).ConfigureAwait(false);
         var files = backups.Where(id => id != last.Id).Select(id => (id, Manifest.PathOf(cluster, id)));
@@ -29,7 +31,7 @@ internal static class Retention
                 var manifest = Manifest.Decode(path, file, repository.Ciphers);
                 if (path == manifest.Path && !ofTwin.Contains(id))
                     NoteRetired(manifest);
-                if (last.Time - manifest.Time > keep && !ofTwin.Contains(id))
+                if (last.Time - manifest.Time > keep && !ofTwin.Contains(id) && !chains.Needs(manifest))
                     expired.Add(path);
                 else
                     used.UnionWith(PathsOf(manifest));

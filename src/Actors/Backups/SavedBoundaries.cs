@@ -1,3 +1,4 @@
+using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Wire;
 
@@ -15,6 +16,11 @@ internal sealed record SavedBoundaries(string Name, byte[] Content)
         cipher.Seal(plain.Written, content);
         return new SavedBoundaries(cipher.NameOf(plain.Written), content.ToArray());
     }
+
+    public static SavedBoundaries Seal(KeyRange[] ranges, BackupCipher cipher) =>
+        Seal(ranges.SelectMany(range => (byte[][])[range.From, range.To]), cipher);
+
+    public KeyRange[] OpenRanges(BackupCipher cipher) => [.. Open(cipher).Chunk(2).Select(ends => new KeyRange(ends[0], ends[^1]))];
 
     public List<byte[]> Open(BackupCipher cipher)
     {

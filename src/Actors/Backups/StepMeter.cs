@@ -7,6 +7,9 @@ internal sealed class StepMeter(string step, long total, IProgress<BackupProgres
     private readonly Lock _lock = new();
     private long _bytes;
 
+    /// <summary>Reports nothing.</summary>
+    public static StepMeter Silent => new("", 0, null, TimeProvider.System);
+
     public void Add(long bytes)
     {
         using var inOrder = _lock.EnterScope();

@@ -29,7 +29,7 @@ namespace Actors.Replication;
 /// An effect whose result cannot be stored is parked. After a restore, a token confirms only a write that the backup has.
 /// A typed state machine compares each stored value with its copy, object by object. In a shard, no call sees the fields that
 /// another call has set. A thread can use the state only during the call that has started it.
-/// The nodes of a projection at rest poll, and write no beats.
+/// The nodes of a projection at rest poll, and write no beats. The release of a backup can let the replicas note their changes.
 /// </item>
 /// </list>
 /// </remarks>
@@ -68,6 +68,7 @@ internal static class GroupLevel
     public const int ComparedObjects = 6;
     public const int IsolatedFields = 6;
     public const int ProjectionPolls = 6;
+    public const int Increments = 6;
 
     public const int Newest = IsolatedFields;
 

@@ -65,6 +65,9 @@ public interface IStoreSnapshot : IDisposable
 {
     /// <summary>As <see cref="IStore.Scan"/>, for that moment.</summary>
     IEnumerable<KeyValuePair<byte[], byte[]>> Scan(Table table, byte[] from, byte[]? to);
+
+    /// <summary>As <see cref="IStore.Get"/>, for that moment.</summary>
+    internal byte[]? Get(Table table, byte[] key) => Scan(table, key, [.. key, 0]).Select(pair => pair.Value).FirstOrDefault();
 }
 
 /// <summary>The store can no longer be used: a write or sync failed, for example because the disk is full, or stored data is damaged.</summary>

@@ -56,6 +56,8 @@ internal sealed class VolatileStore(IStore durable) : IStore
     {
         public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(Table table, byte[] from, byte[]? to) => (IsVolatile(from) ? memory : durable).Scan(table, from, to);
 
+        byte[]? IStoreSnapshot.Get(Table table, byte[] key) => (IsVolatile(key) ? memory : durable).Get(table, key);
+
         public void Dispose()
         {
             durable.Dispose();

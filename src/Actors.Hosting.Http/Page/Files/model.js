@@ -24,7 +24,10 @@ export const cluster = {
   weakest: null,
   /** @type {{group: string, kind: string, line: string}[]} */
   stuck: [],
-  /** @type {?{ageSeconds: ?number, everySeconds: ?number, failure: string, awaitedRestore: string, twin: string}} */
+  /**
+   * @type {?{ageSeconds: ?number, everySeconds: ?number, failure: string, awaitedRestore: string, twin: string,
+   *   increments: ?{everySeconds: number, firstPointTime: ?string, ageSeconds: ?number, failure: string}}}
+   */
   backup: null,
   /** @type {string[]} */
   backlogs: [],

@@ -6,6 +6,7 @@ import { age, bytes, count, several } from "./words.js";
 
 const STUCK_SHOWN = 6;
 const STUCK_AFTER_MS = 3000;      // an ordinary election must not move the buttons of the page
+const LATE_INCREMENTS = 5;
 let wholeAt = -Infinity;
 
 /** Shows the name of the cluster, its margin and its backup. */
@@ -36,8 +37,11 @@ function showMargin() {
     lines.push(`and ${count(cluster.stuck.length - STUCK_SHOWN)} more, which 'actors status' lists`);
   if (lines.length === 0)
     wholeAt = performance.now();
-  const { failure, awaitedRestore, twin } = cluster.backup ?? {};
-  const lasting = [awaitedRestore, twin, failure && `the last scheduled backup has failed: ${failure}`].flatMap(line => line ? [line] : []);
+  const { failure, awaitedRestore, twin, increments } = cluster.backup ?? {};
+  const lasting = [
+    awaitedRestore, twin, failure && `the last scheduled backup has failed: ${failure}`,
+    increments?.failure && `the last increment has failed: ${increments.failure}`,
+  ].flatMap(line => line ? [line] : []);
   const shown = performance.now() - wholeAt < STUCK_AFTER_MS ? lasting : [...lasting, ...lines];
   showLines("stuck", shown);
   const retired = cluster.retired.map(group => `${group.line} (${bytes(group.bytes)} of data)`);
@@ -46,12 +50,19 @@ function showMargin() {
 }
 
 /**
- * Shows the age of the last good backup.
+ * Shows the span that increments cover, or else the age of the last good backup.
  * @returns {void}
  */
 function showBackup() {
-  const { ageSeconds = null, everySeconds = null } = cluster.backup ?? {};
+  const { ageSeconds = null, everySeconds = null, increments = null } = cluster.backup ?? {};
   const isOverdue = everySeconds !== null && (ageSeconds ?? Infinity) > 2 * everySeconds;
+  if (increments?.firstPointTime && increments.ageSeconds !== null) {
+    const first = new Date(increments.firstPointTime).toISOString().slice(0, 16).replace("T", " ");
+    const isLate = increments.ageSeconds > LATE_INCREMENTS * increments.everySeconds;
+    set(byId("backup"), { "data-tone": isOverdue || isLate ? "warn" : null });
+    say(byId("backup"), `A restore can return to the points from ${first} UTC until ${age(increments.ageSeconds)} ago.`);
+    return;
+  }
   set(byId("backup"), { "data-tone": isOverdue ? "warn" : null });
   say(byId("backup"), ageSeconds !== null ? `The last good backup is ${age(ageSeconds)} old.`
     : isOverdue ? "The schedule has made no good backup yet." : "There is no backup yet.");

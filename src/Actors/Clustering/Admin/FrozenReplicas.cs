@@ -49,12 +49,12 @@ internal sealed class FrozenReplicas(
         }
 
         // A follower freezes its state only when it hears of the commit.
-        var request = FrozenStates.PageRequest(id, group, from, [StateSpace.MachineSpace + 1]);
+        var request = FrozenPages.PageRequest(id, group, from, [StateSpace.MachineSpace + 1]);
         for (var start = self.Time.GetTimestamp(); ; await self.Time.PauseAsync(Pause, stop).ConfigureAwait(false))
         {
             var reply = await AskAsync(node, request).WaitAsync(stop).ConfigureAwait(false);
             if (reply.Outcome is Outcome.Ok)
-                return FrozenStates.ReadPage(reply.Payload);
+                return FrozenPages.ReadPage(reply.Payload);
             if (self.Time.GetElapsedTime(start) > PageTimeout)
                 throw new OperationFailedException(Outcome.Unavailable, $"{node} does not give its state ({reply.Error})");
         }

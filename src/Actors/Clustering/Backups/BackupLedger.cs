@@ -14,15 +14,18 @@ internal sealed record BackupLedger(IReadOnlyList<BackupSerial> Writers, long Fo
 {
     public const string Key = "backup-ledger";
 
+    public const string IncrementsKey = "increment-ledger";
+
     /// <summary>So many fill half of a message of the root.</summary>
     public const int MostWriters = 1000;
 
-    public static BackupLedger In(RootCopy copy) => copy.Rows.TryGetValue(Key, out var row) ? RootFields.Decode(row.Value, Read) : new([]);
+    public static BackupLedger In(RootCopy copy, string key = Key) =>
+        copy.Rows.TryGetValue(key, out var row) ? RootFields.Decode(row.Value, Read) : new([]);
 
     public static bool HasRecorded(RootCopy copy, string id)
     {
         if (BackupSerial.In(id) is { } serial)
-            return In(copy).Has(serial);
+            return In(copy, BackupSerial.IsOfIncrement(id) ? IncrementsKey : Key).Has(serial);
         var adopted = BackupRecord.In(copy).AdoptedThrough;
         return adopted is "" || string.CompareOrdinal(id, adopted) <= 0;
     }
@@ -38,7 +41,7 @@ internal sealed record BackupLedger(IReadOnlyList<BackupSerial> Writers, long Fo
         return all.Length > MostWriters ? this with { Writers = all[1..], Forgotten = all[0].Number } : this with { Writers = all };
     }
 
-    public RootRow ToRow() => new(Key, RootFields.Encode(w =>
+    public RootRow ToRow(string key = Key) => new(key, RootFields.Encode(w =>
     {
         w.List(Writers, last =>
         {

@@ -6,7 +6,8 @@ namespace Actors.Clustering;
 
 /// <summary>Lets one backup, removal or restore run at a time. Its holder renews a row of the root.</summary>
 /// <param name="holder">A random number above 0.</param>
-internal sealed class BackupLock(ILocalGroups self, ClusterMetadata metadata, long holder)
+/// <param name="key">The key of its <see cref="BackupRecord"/>.</param>
+internal sealed class BackupLock(ILocalGroups self, ClusterMetadata metadata, long holder, string key)
 {
     /// <summary>Another node takes a lock that it has seen unchanged for so long.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -59,7 +60,7 @@ internal sealed class BackupLock(ILocalGroups self, ClusterMetadata metadata, lo
     /// <summary>As <see cref="ConfirmAsync"/>, but without a renewal. So many calls at once do not compete.</summary>
     public async Task RequireHeldAsync()
     {
-        if (BackupRecord.In(await Table.ReadAsync().ConfigureAwait(false)).Holder != holder)
+        if (BackupRecord.In(await Table.ReadAsync().ConfigureAwait(false), key).Holder != holder)
             throw Lost;
     }
 
@@ -75,9 +76,9 @@ internal sealed class BackupLock(ILocalGroups self, ClusterMetadata metadata, lo
         while (true)
         {
             var copy = await Table.ReadAsync().ConfigureAwait(false);
-            var record = BackupRecord.In(copy);
+            var record = BackupRecord.In(copy, key);
             _isLost |= record.Holder != holder;
-            if (record.Holder != holder || await Table.TryWriteAsync(copy, [change(record).ToRow(), .. rows]).ConfigureAwait(false))
+            if (record.Holder != holder || await Table.TryWriteAsync(copy, [change(record).ToRow(key), .. rows]).ConfigureAwait(false))
                 return record.Holder == holder;
         }
     }
@@ -89,10 +90,10 @@ internal sealed class BackupLock(ILocalGroups self, ClusterMetadata metadata, lo
         {
             var copy = await Table.ReadAsync().WaitAsync(stop).ConfigureAwait(false);
             Catalog.RequireSettled(copy, local);
-            var record = BackupRecord.In(copy);
+            var record = BackupRecord.In(copy, key);
             if (record.IsHeldIn(copy))
             {
-                var version = copy.Rows[BackupRecord.Key].Version;
+                var version = copy.Rows[key].Version;
                 if ((seen ??= version) != version)
                     throw new OperationFailedException(Outcome.Unavailable, $"{record.Work} runs on {record.Node}: try again after it");
                 if (self.Time.GetElapsedTime(start) < Patience)
@@ -102,7 +103,9 @@ internal sealed class BackupLock(ILocalGroups self, ClusterMetadata metadata, lo
             var generation = record.Generation + (record.IsRemoving ? 1 : 0);
             Record = record with { Holder = holder, Node = self.Id, Start = local.Card.Start, Work = name };
             Record = Record with { IsRemoving = false, Generation = generation };
-            if (await Table.TryWriteAsync(copy, [Record.ToRow()]).WaitAsync(stop).ConfigureAwait(false))
+            if (BackupRecord.In(copy).Base is var present && present != record.Base)
+                Record = Record with { Base = present, NeedsBase = false };
+            if (await Table.TryWriteAsync(copy, [Record.ToRow(key)]).WaitAsync(stop).ConfigureAwait(false))
                 return;
         }
     }

@@ -1,9 +1,6 @@
 using Actors.Backups;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Replication.StateTransfer;
-using Actors.Sharding;
-using Actors.Timing;
 
 namespace Actors.Clustering;
 
@@ -13,18 +10,20 @@ internal sealed class BackupRun(
     IGroupHost self, ClusterMetadata metadata, NodeParts parts, BackupLock held, Jobs jobs, BackupRepository repository, int process)
 {
     private const int MostDeletions = 8;
-
-    /// <summary>A slow target saves up no more time for a later burst.</summary>
-    private static readonly TimeSpan LongestBurst = TimeSpan.FromMilliseconds(100);
+    private const int Tries = 5;
 
     private readonly List<string> _warnings = [];
     private readonly TwinGuard _twins = new(repository, jobs.Stopping);
     private BackupLedger _ledger = BackupLedger.In(metadata.Local.Copy);
     private long _generation = held.Record.Generation;
     private Task _draftDeletion = Task.CompletedTask;
-    private TimeSpan _dueAt;
 
     private CancellationToken Stop => jobs.Stopping;
+
+    /// <summary>False also when a command lends the same place, because it may have another key.</summary>
+    private bool IsInOwnTarget => repository.Target == parts.Backups.To?.Target;
+
+    private BackupRecord Increments => BackupRecord.In(metadata.Local.Copy, BackupRecord.IncrementsKey);
 
     public async Task<BackupSummary> RunAsync(BackupOptions options, IProgress<BackupProgress>? progress)
     {
@@ -35,7 +34,7 @@ internal sealed class BackupRun(
         Manifest manifest;
         try
         {
-            manifest = await CutAndSaveAsync(cluster, options, progress).ConfigureAwait(false);
+            manifest = await CutAndSaveAsync(options, progress).ConfigureAwait(false);
             await RecordAsync(manifest, own).ConfigureAwait(false);
             await PublishAsync(manifest).ConfigureAwait(false);
         }
@@ -77,55 +76,18 @@ internal sealed class BackupRun(
         await held.ChangeAsync(record => record with { Generation = _generation }, _ledger.ToRow()).ConfigureAwait(false);
     }
 
-    private async Task<Manifest> CutAndSaveAsync(string cluster, BackupOptions options, IProgress<BackupProgress>? progress)
+    private async Task<Manifest> CutAndSaveAsync(BackupOptions options, IProgress<BackupProgress>? progress)
     {
-        var (clients, keeping, reader) = (new BackupClients(metadata.Local, parts), jobs.Part(), (CutReader?)null);
-        try
-        {
-            var skew = await ClusterClock.SkewAsync(self, Stop).ConfigureAwait(false);
-            var cutter = new Cutter(self, metadata, clients, options, parts.Backups.HoldLimit, parts.Random);
-            var cut = await cutter.CutAsync(Stop).ConfigureAwait(false);
-            var time = cut.Time - skew;
-            if (skew != TimeSpan.Zero)
-                _warnings.Add($"the clock of {self.Id} says {cut.Time:u}, and the other nodes say {time:u}: correct it");
-            _warnings.AddRange(cut.Retired.Select(name => $"'{name}' is not saved, because the program lacks it: see 'actors status'"));
-            _warnings.AddRange(cut.Layout.Unfinished.Select(copy => $"{copy} is not saved, because its restore is not complete"));
-            reader = new CutReader(self, clients, cut, Stop);
-            keeping.Repeat("keep the frozen states", FrozenStates.Patience / 6, _ => reader.TellAsync(FrozenRequest.Keep));
-            var id = $"{Manifest.IdOf(time, (int)(cut.Id & 0xffff))}-{_ledger.NextOf(process)}";
-            var begun = new Manifest(id, cluster, time, _generation, repository.Cipher.KeyId)
-            {
-                ClusterName = parts.Disk?.Cluster ?? "",
-                TwinBackup = _twins.Newest,
-                Retired = cut.Retired.Any() ? [.. cut.Retired] : null,
-            };
-            var writer = new ChunkWriter(repository, begun with { Selection = options.Selection, LeftOut = [.. cut.LeftOut] }, Stop);
-            var meter = new StepMeter("saving", progress is null ? 0 : await EstimateAsync(cut).ConfigureAwait(false), progress, self.Time);
-            foreach (var set in cut.Layout.Sets.Where(set => set.Owners.Any(cut.Marks.ContainsKey)))
-            {
-                foreach (var (number, group) in set.Owners.Index().Where(each => cut.Marks.GetValueOrDefault(each.Item)?.SavesKeys is true))
-                    await reader.ReadAsync(group, set.Map?.RangeOf(number) ?? PlaceRange.All, AddAsync).ConfigureAwait(false);
-                await writer.EndPartAsync(SavedDefinitions.PartOf(self, cut, set, repository.Cipher)).ConfigureAwait(false);
-            }
-
-            return await writer.EndAsync().ConfigureAwait(false);
-
-            async Task AddAsync(StatePiece[] pieces)
-            {
-                var bytes = await writer.AddAsync(pieces).ConfigureAwait(false);
-                meter.Add(bytes);
-                await PaceAsync(bytes, options.BytesPerSecond ?? parts.Backups.BytesPerSecond).ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            keeping.Stop();
-            self.Jobs.Start("drop the frozen states", async _ =>
-            {
-                await (reader?.TellAsync(FrozenRequest.Drop) ?? Task.CompletedTask).ConfigureAwait(false);
-                clients.End();
-            });
-        }
+        var beginsChain = parts.Backups.IncrementEvery is not null && IsInOwnTarget && options.Selection.Scope is BackupScope.All;
+        var order = new CutOrder(options, [.. Enumerable.Repeat(parts.Backups.HoldLimit, Tries)], beginsChain ? new NoteOrder([]) : null);
+        using var saver = new CutSaver(self, metadata, parts, jobs);
+        await saver.CutAsync(order, beginsChain ? [held.Record.LastGoodTime, Increments.LastGoodTime] : []).ConfigureAwait(false);
+        _warnings.AddRange(saver.Warnings);
+        if (saver.Cut.IsNoted)
+            await held.ChangeAsync(record => record with { BaseCut = saver.Cut.Id }).ConfigureAwait(false);
+        var begun = saver.Begin(repository, $"{_ledger.NextOf(process)}", _generation) with { TwinBackup = _twins.Newest };
+        var bytes = progress is null ? 0 : await EstimateAsync(saver.Cut).ConfigureAwait(false);
+        return await saver.SaveAsync(repository, begun, parent: null, new("saving", bytes, progress, self.Time)).ConfigureAwait(false);
     }
 
     private async Task<long> EstimateAsync(Cut cut)
@@ -133,15 +95,6 @@ internal sealed class BackupRun(
         var asked = cut.Marks.Keys.Select(group => self.ClientOf(group).StatusAsync(ILocalGroups.StatusTimeout));
         return (await Task.WhenAll(asked).WaitAsync(Stop).ConfigureAwait(false))
             .Sum(replicas => replicas.Select(replica => replica.StateBytes).DefaultIfEmpty().Max());
-    }
-
-    private Task PaceAsync(long bytes, long perSecond)
-    {
-        if (perSecond == 0)
-            return Task.CompletedTask;
-        var now = self.Time.GetElapsedTime(0);
-        _dueAt = (_dueAt > now - LongestBurst ? _dueAt : now - LongestBurst) + TimeSpan.FromSeconds((double)bytes / perSecond);
-        return _dueAt - now > LongestBurst / 10 ? self.Time.PauseAsync(_dueAt - now, Stop) : Task.CompletedTask;
     }
 
     // The record comes before any file with the id. Otherwise a crash would leave a backup that looks like a twin's.
@@ -161,27 +114,41 @@ internal sealed class BackupRun(
         await _twins.RequireUndisturbedAsync(manifest).ConfigureAwait(false);
         await held.ConfirmAsync().ConfigureAwait(false);
         await target.WriteAsync(manifest.Path, file, self.Jobs.Stopping).ConfigureAwait(false);
-        await held.ChangeAsync(record => manifest.IsWhole ? record with { LastGoodId = manifest.Id, LastGoodTime = manifest.Time } : record)
-            .ConfigureAwait(false);
+        await held.ChangeAsync(record => manifest.IsWhole ? WithLastGood(record, manifest) : record).ConfigureAwait(false);
         _draftDeletion = target.DeleteAsync(manifest.DraftPath, Stop);
         await _draftDeletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private BackupRecord WithLastGood(BackupRecord record, Manifest manifest)
+    {
+        record = record with { LastGoodId = manifest.Id, LastGoodTime = manifest.Time };
+        if (!IsInOwnTarget)
+            return record;
+        var first = record.Base is "" ? manifest.Time : record.FirstPointTime;
+        return manifest.Cut is null ? record with { Base = "" } : record with { Base = manifest.Id, FirstPointTime = first };
     }
 
     // A full target takes no backup, so a shorter keep must count without one. Ages count from the last good backup, which stays.
     private async Task MakeRoomAsync(string cluster, TimeSpan keep)
     {
-        if (await repository.ReadAsync(cluster, held.Record.LastGoodId, Stop).ConfigureAwait(false) is not { } last)
+        if (await repository.ReadAsync(new(cluster, held.Record.LastGoodId), Stop).ConfigureAwait(false) is not { } last)
             return;
-        var reader = new ChunkReader(repository, last, new StepMeter("checking", 0, null, self.Time), Stop);
+        var reader = new ChunkReader(repository, last, StepMeter.Silent, Stop);
         await reader.ReadAsync(last.Chunks).ConfigureAwait(false);      // the others go only if this one can be restored
         await RemoveOldAsync(last, keep).ConfigureAwait(false);
     }
 
     private async Task RemoveOldAsync(Manifest last, TimeSpan keep)
     {
-        var (expired, unused) = await Retention.FindAsync(repository, last, keep, _generation, Stop).ConfigureAwait(false);
+        // An increment that begins later takes the present base.
+        var root = await metadata.Table.ReadAsync().WaitAsync(Stop).ConfigureAwait(false);
+        var running = BackupRecord.In(root, BackupRecord.IncrementsKey);
+        string[] bases = [BackupRecord.In(root).Base, running.IsHeldIn(root) ? running.Base : ""];
+        var (expired, unused) = await Retention.FindAsync(repository, last, keep, _generation, bases, Stop).ConfigureAwait(false);
         await held.ConfirmAsync().ConfigureAwait(false);
         await DeleteAsync(expired).ConfigureAwait(false);
+        if (bases[0] is not "" && IsInOwnTarget && expired.Count > 0)
+            await RecordFirstPointAsync(last.ClusterId, bases[0]).ConfigureAwait(false);
         if (unused.Count == 0)
             return;
 
@@ -193,9 +160,17 @@ internal sealed class BackupRun(
         await held.ChangeAsync(record => record with { IsRemoving = false }).ConfigureAwait(false);
     }
 
+    private async Task RecordFirstPointAsync(string cluster, string presentBase)
+    {
+        var chains = await ChainFolder.ListAsync(repository.Target, cluster, Stop).ConfigureAwait(false);
+        var first = chains.Select(chain => chain.Base).Append(presentBase).Min(PointTime.OfId);
+        await held.ChangeAsync(record => record with { FirstPointTime = first }).ConfigureAwait(false);
+    }
+
     private async Task DeleteAsync(List<string> paths)
     {
-        foreach (var some in paths.Chunk(MostDeletions))
+        // A target may remove the empty folders of a chain with its mark, so the marks come last.
+        foreach (var some in paths.GroupBy(ChainFolder.IsDamageMark).OrderBy(kind => kind.Key).SelectMany(kind => kind.Chunk(MostDeletions)))
             await Task.WhenAll(some.Select(path => repository.Target.DeleteAsync(path, Stop))).ConfigureAwait(false);
     }
 }

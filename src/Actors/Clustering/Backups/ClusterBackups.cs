@@ -11,13 +11,15 @@ namespace Actors.Clustering;
 /// <remarks>Every node with the settings tries, and the <see cref="BackupLock"/> lets one of them work.</remarks>
 internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, NodeParts parts, Func<Catalog?> catalog)
 {
+    private const int RetriesPerIncrement = 4;
+
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RestorePause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(5);
 
+    private readonly Schedule _backups = new(parts.Time);
+    private readonly Schedule _increments = new(parts.Time);
     private string _whyNotRestored = "";
-    private DateTimeOffset? _scheduledAt;       // as this node saw it last
-    private TimeSpan _notBefore;
     private int? _process;
 
     public BackupPlan Plan => parts.Backups;
@@ -26,12 +28,23 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
     public BackupRepository? Repository => Plan.To?.OwnedBy(Owner);
 
     public BackupStatus Status => BackupRecord.In(Copy) is var record && record.LastGoodId.Length > 0
-        ? StatusOf(record) with { LastGoodId = record.LastGoodId, LastGoodTime = record.LastGoodTime }
+        ? StatusOf(record) with
+        {
+            LastGoodId = record.LastGoodId,
+            LastGoodTime = record.LastGoodTime,
+            LastPointTime = new[] { record.LastGoodTime, Increments.LastGoodTime }.Max(),
+        }
         : StatusOf(record);
 
     public BackupClients NewClients() => new(metadata.Local, parts);
 
     private RootCopy Copy => metadata.Local.Copy;
+
+    private BackupRecord Increments => BackupRecord.In(Copy, BackupRecord.IncrementsKey);
+
+    private int Process => _process ??= parts.Random.Next();
+
+    private bool HasDataToSave => Copy.Groups.Keys.Any(ReservedGroups.HasUserData) && !AwaitsRestore;
 
     private BackupOwner? Owner => metadata.Local.Identity is { } identity
         ? new BackupOwner(ClusterIdentity.TextOf(identity.Id), id => BackupLedger.HasRecorded(Copy, id))
@@ -42,7 +55,9 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
     public void Start()
     {
         if (Plan.Every is not null)
-            self.Jobs.Repeat("make the scheduled backups", Pause, BackUpIfDueAsync);
+            Repeat(BackupRecord.Key, "the scheduled backup", IsBackupDue, BackUpAsync);
+        if (Plan.IncrementEvery is not null)
+            Repeat(BackupRecord.IncrementsKey, "the increment", IsIncrementDue, SaveIncrementAsync);
         if (Plan.RestoreFrom is not null)
             self.Jobs.Repeat("restore at the first start", Pause, stop => AwaitsRestore ? RestoreFirstAsync(stop) : Task.CompletedTask);
     }
@@ -70,7 +85,9 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
         var isAll = options.Selection.Scope is BackupScope.All;
         Require(options.As is null || !isAll, "only a group, keyspace or journal can get another name");
         Require(!options.Replace || options.Selection.Scope is BackupScope.Keyspace, "only a keyspace can be replaced: select one");
-        Require(!options.Replace || options.Backup is not null, "the newest backup may have the damage too: name the one that replaces");
+        var namesPoint = options.Backup is not null || options.Time is not null;
+        Require(!options.Replace || namesPoint, "the newest backup may have the damage too: name the one that replaces, or a time");
+        Require(options.Backup is null || options is { Time: null, Cluster: null }, "a backup's id needs no time or cluster: give one of them");
         if (options.MappingMistake() is { } mistake)
             throw GroupOperator.Misuse(mistake);
         if (options.As is not null)
@@ -98,7 +115,7 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
     private BackupRepository Open(BackupRepository repository) => repository.WithPresentKeys().OwnedBy(Owner);
 
     private BackupRun NewBackup(BackupLock held, Jobs jobs, BackupRepository to) =>
-        new(self, metadata, parts, held, jobs, Open(to), _process ??= parts.Random.Next());
+        new(self, metadata, parts, held, jobs, Open(to), Process);
 
     private RestoreRun NewRestore(BackupLock held, Jobs jobs, BackupRepository from, IProgress<BackupProgress>? progress) =>
         new(self, metadata, parts, catalog(), held, Open(from), progress, jobs.Stopping);
@@ -107,48 +124,77 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
     {
         Every = Plan.Every,
         Failure = Plan.Every is null ? "" : record.Failure,
+        IncrementEvery = Plan.IncrementEvery,
+        IncrementFailure = Plan.IncrementEvery is null ? "" : Increments.Failure,
+        FirstPointTime = record.Base is "" ? null : record.FirstPointTime,
         Twin = BackupLedger.In(Copy).Twin,
         Running = record.IsHeldIn(Copy) ? $"{record.Work} on {record.Node}" : "",
         AwaitedRestore = !AwaitsRestore ? "" : RestoreRecord.Awaited + (_whyNotRestored is [_, ..] why ? $": {why}" : ""),
     };
 
-    private Task<T> LockedAsync<T>(string name, Func<BackupLock, Jobs, Task<T>> work, CancellationToken cancellation)
+    private Task<T> LockedAsync<T>(
+        string name, Func<BackupLock, Jobs, Task<T>> work, CancellationToken cancellation, string key = BackupRecord.Key)
     {
-        var held = new BackupLock(self, metadata, parts.Random.NextInt64(1, long.MaxValue));
+        var held = new BackupLock(self, metadata, parts.Random.NextInt64(1, long.MaxValue), key);
         return held.RunAsync(name, jobs => work(held, jobs), cancellation);
     }
 
-    // A time far ahead comes from a wrong clock, and must not stop the schedule. Nor may two clocks take turns without a pause.
-    private bool IsDue(BackupRecord record)
+    private bool IsBackupDue(BackupRecord record)
     {
-        var every = record.Failure.Length > 0 && RetryAfter < Plan.Every ? RetryAfter : Plan.Every!.Value;
-        var (isOld, now) = ((self.Time.GetUtcNow() - record.ScheduledAt).Duration() >= every, self.Time.GetElapsedTime(0));
-        if (_scheduledAt != record.ScheduledAt)
-            (_notBefore, _scheduledAt) = (isOld && _scheduledAt is not null ? now + (every / 2) : now, record.ScheduledAt);
-        return isOld && now >= _notBefore && Copy.Groups.Keys.Any(ReservedGroups.HasUserData) && !AwaitsRestore;
+        var isNeeded = Plan.IncrementEvery is not null && Increments is { NeedsBase: true } wish && wish.Base == record.Base;
+        var isUrgent = isNeeded || record.Failure.Length > 0;
+        return _backups.IsDue(record, isUrgent && RetryAfter < Plan.Every ? RetryAfter : Plan.Every!.Value) && HasDataToSave;
     }
 
-    private Task BackUpIfDueAsync(CancellationToken stop) =>
-        IsDue(BackupRecord.In(Copy)) ? LockedAsync("a backup", BackUpIfDueAsync, stop) : Task.CompletedTask;
-
-    private async Task<bool> BackUpIfDueAsync(BackupLock held, Jobs jobs)
+    private bool IsIncrementDue(BackupRecord record)
     {
-        if (!IsDue(held.Record))
-            return false;
-        var (at, failure) = (self.Time.GetUtcNow(), "");
-        try
-        {
-            var made = await NewBackup(held, jobs, Plan.To!).RunAsync(new() { Keep = Plan.Keep }, null).ConfigureAwait(false);
-            Log($"backup {made.Id} is in {Plan.To!.Name}: {made.Bytes} bytes, {made.UploadedBytes} uploaded", made);
-        }
-        catch (Exception e) when (e is not OperationCanceledException)
-        {
-            (at, failure) = (self.Time.GetUtcNow(), e.Message);
-            parts.Log.Error(e is OperationFailedException ? null : e, "the scheduled backup has failed: {0}", failure);
-        }
+        var backups = BackupRecord.In(Copy);
+        var awaitsFirstBackup = backups.Base is "" && (backups.ScheduledAt == default || backups.IsHeldIn(Copy));
+        var every = Plan.IncrementEvery!.Value / (record.Failure is "" ? 1 : RetriesPerIncrement);
+        return _increments.IsDue(record, every) && HasDataToSave && !awaitsFirstBackup;
+    }
 
-        await held.ChangeAsync(record => record with { ScheduledAt = at, Failure = failure }).ConfigureAwait(false);
-        return true;
+    /// <summary>Does the work under the lock of its record whenever it is due, and records how it went.</summary>
+    private void Repeat(string key, string what, Func<BackupRecord, bool> isDue, Func<BackupLock, Jobs, Task> work)
+    {
+        var lockName = key is BackupRecord.Key ? "a backup" : "an increment";
+        self.Jobs.Repeat(
+            $"make {what}", Pause, stop => isDue(BackupRecord.In(Copy, key)) ? LockedAsync(lockName, RunAsync, stop, key) : Task.CompletedTask);
+
+        async Task<bool> RunAsync(BackupLock held, Jobs jobs)
+        {
+            if (!isDue(held.Record))
+                return false;
+            var (at, failure) = (self.Time.GetUtcNow(), "");
+            try
+            {
+                await work(held, jobs).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is not OperationCanceledException)
+            {
+                (at, failure) = (self.Time.GetUtcNow(), e.Message);
+                if (key is BackupRecord.Key || failure != held.Record.Failure)      // increments are tried too often for a line each
+                    parts.Log.Error(e is OperationFailedException ? null : e, "{0} has failed: {1}", what, failure);
+            }
+
+            await held.ChangeAsync(record => record with { ScheduledAt = at, Failure = failure }).ConfigureAwait(false);
+            return true;
+        }
+    }
+
+    private async Task BackUpAsync(BackupLock held, Jobs jobs)
+    {
+        var made = await NewBackup(held, jobs, Plan.To!).RunAsync(new() { Keep = Plan.Keep }, null).ConfigureAwait(false);
+        Log($"backup {made.Id} is in {Plan.To!.Name}: {made.Bytes} bytes, {made.UploadedBytes} uploaded", made);
+    }
+
+    private async Task SaveIncrementAsync(BackupLock held, Jobs jobs)
+    {
+        var run = new IncrementRun(self, metadata, parts, held, jobs, Open(Plan.To!), Process);
+        var (made, lacksNotes) = await run.RunAsync().ConfigureAwait(false);
+        var reason = lacksNotes ? "; a group had no notes of its changes, and is saved whole" : "";
+        var level = lacksNotes || held.Record.Failure is not "" ? LogLevel.InfoLevel : LogLevel.DebugLevel;
+        parts.Log.Log(level, null, $"increment {made.Id} has {made.Bytes} bytes, {made.UploadedBytes} uploaded{reason}");
     }
 
     private async Task RestoreFirstAsync(CancellationToken stop)

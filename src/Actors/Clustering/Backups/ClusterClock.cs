@@ -7,12 +7,22 @@ namespace Actors.Clustering;
 /// <summary>Compares this node's wall clock with the others. A wrong date would expire good backups, or hide the newest one.</summary>
 internal static class ClusterClock
 {
-    /// <summary>A clock counts as right within this distance.</summary>
+    /// <summary>A clock gets no warning within this distance.</summary>
     public static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
 
     private const int Tries = 20;
 
-    /// <summary>How far this node is ahead of the time that most nodes have reached; zero within <see cref="Tolerance"/>.</summary>
+    /// <summary>A point that is further ahead came from wrong clocks, and must not hold the later ones back for so long.</summary>
+    private static readonly TimeSpan LongestLead = TimeSpan.FromDays(1);
+
+    /// <summary>The date for a point, in the milliseconds of its id. It follows the earlier ones, even if the clocks went back.</summary>
+    public static DateTimeOffset DateOf(DateTimeOffset now, IEnumerable<DateTimeOffset> earlier)
+    {
+        var least = earlier.Where(time => time - now <= LongestLead).Select(time => time.ToUnixTimeMilliseconds() + 1);
+        return DateTimeOffset.FromUnixTimeMilliseconds(least.Append(now.ToUnixTimeMilliseconds()).Max());
+    }
+
+    /// <summary>How far this node is ahead of the time that most nodes have reached.</summary>
     public static async Task<TimeSpan> SkewAsync(ILocalGroups self, CancellationToken stop)
     {
         for (var attempt = 0; attempt < Tries; attempt++)
@@ -26,8 +36,7 @@ internal static class ClusterClock
 
             // The node's own answer is as old as the others, even after a pause of the process.
             var own = replicas.FirstOrDefault(replica => replica.Node == self.Id)?.WallClock ?? self.Time.GetUtcNow();
-            var skew = own - clocks[(clocks.Count - 1) / 2];
-            return skew.Duration() > Tolerance ? skew : TimeSpan.Zero;
+            return own - clocks[(clocks.Count - 1) / 2];
         }
 
         throw new OperationFailedException(Outcome.Unavailable, $"too few nodes have told {self.Id} their time: see 'actors status'");

@@ -1,8 +1,8 @@
+using System.Collections.Concurrent;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
-using Actors.Sharding;
 using Actors.Timing;
 using Actors.Wire;
 
@@ -14,26 +14,52 @@ internal sealed class CutReader(ILocalGroups self, BackupClients clients, Cut cu
     private static readonly TimeSpan PageLimit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    public async Task ReadAsync(GroupId group, PlaceRange range, Func<StatePiece[], Task> take)
+    /// <summary>After a replica without the notes, the others get so much time. Then the range is saved whole.</summary>
+    private static readonly TimeSpan NotesPatience = 2.5 * PageLimit;
+
+    private readonly ConcurrentDictionary<GroupId, Queue<NodeId>> _nodes = [];      // the first one has answered last
+
+    /// <summary>Null when no replica has the notes of all changes since that cut.</summary>
+    public async Task<ChangeOutline?> OutlineAsync(GroupId group, UInt128 since)
     {
-        var holders = (cut.Layout.Root.Group(group)?.Nodes ?? []).OrderBy(node => node != self.Id);
-        var nodes = new Queue<NodeId>(holders.Union(self.Nodes));
-        byte[] from = [StateSpace.MachineSpace, .. range.From];
-        byte[] to = range.To is null ? [StateSpace.MachineSpace + 1] : [StateSpace.MachineSpace, .. range.To];
-        for (var page = PageAsync(new StateCursor(from, 0)); page is not null;)
+        var request = FrozenPages.OutlineRequest(cut.Id, group, since);
+        var outline = ChangeOutline.Decode(await AskAsync(group, NodesOf(group), request, FrozenStates.Patience).ConfigureAwait(false));
+        var others = new Queue<NodeId>(HoldersOf(group).Where(node => node != NodesOf(group).Peek()));
+        try
+        {
+            for (; outline is null && others.Count > 0; others.Dequeue())
+            {
+                outline = ChangeOutline.Decode(await AskAsync(group, others, request, NotesPatience).ConfigureAwait(false));
+                if (outline is not null)
+                    _nodes[group] = new Queue<NodeId>(others.Union(self.Nodes));
+            }
+
+            return outline;
+        }
+        catch (OperationFailedException)
+        {
+            return null;
+        }
+    }
+
+    /// <param name="changes">Null for all rows.</param>
+    public async Task ReadAsync(GroupId group, KeyRange range, WantedChanges? changes, Func<StatePiece[], Task> take)
+    {
+        for (var page = PageAsync(new StateCursor(range.From, 0)); page is not null;)
         {
             var (pieces, next) = Decoded(await page.ConfigureAwait(false));
             page = next is { } cursor ? PageAsync(cursor) : null;
             await take(pieces).ConfigureAwait(false);
         }
 
-        Task<ReadOnlyMemory<byte>> PageAsync(StateCursor at) => AskAsync(group, nodes, FrozenStates.PageRequest(cut.Id, group, at, to));
+        Task<ReadOnlyMemory<byte>> PageAsync(StateCursor at) =>
+            AskAsync(group, NodesOf(group), FrozenPages.PageRequest(cut.Id, group, at, range.To, changes), FrozenStates.Patience);
 
         (StatePiece[], StateCursor?) Decoded(ReadOnlyMemory<byte> bytes)
         {
             try
             {
-                return FrozenStates.ReadPage(bytes);
+                return FrozenPages.ReadPage(bytes, hasChanges: changes is not null);
             }
             catch (MalformedException e)
             {
@@ -47,7 +73,11 @@ internal sealed class CutReader(ILocalGroups self, BackupClients clients, Cut cu
         self.Nodes.Select(
             node => clients.FrozenAt(node).QueryAsync(FrozenStates.Request(request, cut.Id).Memory, ReadMode.Stale, PageLimit)));
 
-    private async Task<ReadOnlyMemory<byte>> AskAsync(GroupId group, Queue<NodeId> nodes, byte[] request)
+    private IEnumerable<NodeId> HoldersOf(GroupId group) => (cut.Layout.Root.Group(group)?.Nodes ?? []).OrderBy(node => node != self.Id);
+
+    private Queue<NodeId> NodesOf(GroupId group) => _nodes.GetOrAdd(group, _ => new Queue<NodeId>(HoldersOf(group).Union(self.Nodes)));
+
+    private async Task<ReadOnlyMemory<byte>> AskAsync(GroupId group, Queue<NodeId> nodes, byte[] request, TimeSpan patience)
     {
         for (var (start, tries) = (self.Time.GetTimestamp(), 1); ; tries++)
         {
@@ -57,7 +87,7 @@ internal sealed class CutReader(ILocalGroups self, BackupClients clients, Cut cu
                 return reply.Payload;
             if (reply.Outcome is Outcome.TooLarge)
                 throw GroupOperator.Refused($"group '{group.Name}' cannot be saved: {reply.Error}");
-            if (self.Time.GetElapsedTime(start) > FrozenStates.Patience)
+            if (self.Time.GetElapsedTime(start) > patience)
             {
                 throw new OperationFailedException(
                     Outcome.Unavailable, $"no node gives the state of group '{group.Name}' ({nodes.Peek()}: {reply.Error}): back up again");

@@ -13,6 +13,9 @@ internal sealed record Cut(UInt128 Id, DateTimeOffset Time, BackupLayout Layout,
     /// <summary>The groups that have stopped because programs lack them, with the other shards of their keyspaces.</summary>
     public IReadOnlyList<GroupId> Unused { get; init; } = [];
 
+    /// <summary>True when the replicas of all groups note their changes from this cut on.</summary>
+    public bool IsNoted { get; init; }
+
     /// <summary>See <see cref="Manifest.Retired"/>.</summary>
     public IEnumerable<string> Retired => Layout.Sets.Where(set => set.Owners.Any(Unused.Contains)).Select(set => set.Name)
         .Union(Layout.Unused);
@@ -21,37 +24,51 @@ internal sealed record Cut(UInt128 Id, DateTimeOffset Time, BackupLayout Layout,
         .Select(group => group.Name.Value).Concat(Layout.Unknown.Select(keyspace => keyspace.Name));
 }
 
-/// <summary>Holds all groups, and releases them when all holds are committed. No clock decides whether that was a cut.</summary>
-internal sealed class Cutter(
-    ILocalGroups self, ClusterMetadata metadata, BackupClients clients, BackupOptions options, TimeSpan holdLimit, Random random)
-{
-    private const int Tries = 5;
+/// <summary>How to make a <see cref="Cut"/>.</summary>
+/// <param name="HoldLimits">One for each try.</param>
+/// <param name="Notes">Null when no increment will build on the cut.</param>
+internal sealed record CutOrder(BackupOptions Options, IReadOnlyList<TimeSpan> HoldLimits, NoteOrder? Notes);
 
+/// <summary>Holds all groups, and releases them when all holds are committed. No clock decides whether that was a cut.</summary>
+internal sealed class Cutter(ILocalGroups self, ClusterMetadata metadata, BackupClients clients, CutOrder order, Random random)
+{
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    private BackupOptions Options => order.Options;
+
+    /// <summary>Throws unless all groups are up and can note their changes. It holds none of them.</summary>
+    public async Task RequireNotesAsync(CancellationToken stop)
+    {
+        var layout = await ReadLayoutAsync().ConfigureAwait(false);
+        if ((await WakeAsync(layout, stop).ConfigureAwait(false)).Old is [var old, ..])
+            throw new OperationFailedException(Outcome.Unavailable, $"group '{old.Name}' needs all its nodes up with this version");
+    }
 
     public async Task<Cut> CutAsync(CancellationToken stop)
     {
         for (var attempt = 1; ; attempt++)
         {
-            var (cut, why) = await TryAsync(stop).WaitAsync(stop).ConfigureAwait(false);
+            var holdLimit = order.HoldLimits[attempt - 1];
+            var (cut, why) = await TryAsync(holdLimit, stop).WaitAsync(stop).ConfigureAwait(false);
             if (cut is not null)
                 return cut;
-            if (attempt == Tries)
-                throw new OperationFailedException(Outcome.Unavailable, $"the groups did not stand still in {Tries} tries: {why}");
+            if (attempt == order.HoldLimits.Count)
+                throw new OperationFailedException(Outcome.Unavailable, $"the groups did not stand still in {attempt} tries: {why}");
             await self.Time.PauseAsync(holdLimit, stop).ConfigureAwait(false);      // the commands that waited get their turn
         }
     }
 
     // The root and the maps need no hold. What they say before and after the holds was also true between them.
-    private async Task<(Cut? Cut, string Why)> TryAsync(CancellationToken stop)
+    private async Task<(Cut? Cut, string Why)> TryAsync(TimeSpan holdLimit, CancellationToken stop)
     {
-        var (down, unused) = await WakeAsync(await ReadLayoutAsync().ConfigureAwait(false), stop).ConfigureAwait(false);
+        var (down, unused, old) = await WakeAsync(await ReadLayoutAsync().ConfigureAwait(false), stop).ConfigureAwait(false);
         var layout = await ReadLayoutAsync().ConfigureAwait(false);
         var id = Incarnation.Draw(random).Value;
         var groups = layout.Sets.SelectMany(set => set.Owners).Except(down).Except(unused);
-        var holds = await Task.WhenAll(groups.Select(group => HoldAsync(group, id))).ConfigureAwait(false);
+        var holds = await Task.WhenAll(groups.Select(group => SubmitAsync(group, Operation.Hold(id, holdLimit)))).ConfigureAwait(false);
         var time = self.Time.GetUtcNow();
-        var releases = await Task.WhenAll(holds.Select(hold => ReleaseAsync(hold, id))).ConfigureAwait(false);
+        var notes = old.Count == 0 ? order.Notes : null;
+        var releases = await Task.WhenAll(holds.Select(hold => ReleaseAsync(hold, id, notes))).ConfigureAwait(false);
         if (holds.Concat(releases).Any(step => step.Reply.Outcome is not Outcome.Ok))
         {
             var slowest = holds.Concat(releases).MaxBy(step => step.Took)!;
@@ -59,26 +76,28 @@ internal sealed class Cutter(
                 + $"and actors.backup.hold-limit is {holdLimit.TotalMilliseconds:f0} ms");
         }
 
+        var marks = holds.ToDictionary(hold => hold.Group, hold => StateFacts.Of(hold.Reply));
         return (await ReadLayoutAsync().ConfigureAwait(false)).IsUnchangedSince(layout)
-            ? (new Cut(id, time, layout, holds.ToDictionary(hold => hold.Group, hold => StateFacts.Of(hold.Reply))) { Unused = unused }, "")
+            ? (new Cut(id, time, layout, marks) { Unused = unused, IsNoted = notes is not null }, "")
             : (null, "groups began or shards changed meanwhile");
     }
 
     private async Task<BackupLayout> ReadLayoutAsync()
     {
-        var layout = await BackupLayout.ReadAsync(self, metadata, options.Selection).ConfigureAwait(false);
+        var layout = await BackupLayout.ReadAsync(self, metadata, Options.Selection).ConfigureAwait(false);
         RequireSkipped([.. layout.Unknown.Select(keyspace => keyspace.Why)]);
         return layout;
     }
 
     /// <summary>Finds the leaders and opens the sessions, so that the holds are short.</summary>
-    private async Task<(List<GroupId> Down, List<GroupId> Unused)> WakeAsync(BackupLayout layout, CancellationToken stop)
+    /// <returns>The old groups are below <see cref="GroupLevel.Increments"/>.</returns>
+    private async Task<(List<GroupId> Down, List<GroupId> Unused, List<GroupId> Old)> WakeAsync(BackupLayout layout, CancellationToken stop)
     {
         var answers = await Task.WhenAll(layout.Sets.SelectMany(set => set.Owners).Select(AskAsync)).ConfigureAwait(false);
         var down = answers.Where(answer => answer.Why is not null).ToList();
         var unused = new List<GroupId>();
         var removed = RetiredGroup.In(metadata.Local.Copy);
-        foreach (var (group, _) in options.Selection.Scope is BackupScope.All ? down : [])
+        foreach (var (group, _, _) in Options.Selection.Scope is BackupScope.All ? down : [])
         {
             if (unused.Contains(group))
                 continue;
@@ -90,18 +109,19 @@ internal sealed class Cutter(
 
         down.RemoveAll(answer => unused.Contains(answer.Group));
         RequireSkipped(down.ConvertAll(answer => answer.Why!));
-        return (down.ConvertAll(answer => answer.Group), unused);
+        return (down.ConvertAll(answer => answer.Group), unused, [.. answers.Where(answer => answer.IsOld).Select(answer => answer.Group)]);
 
-        async Task<(GroupId Group, string? Why)> AskAsync(GroupId group)
+        async Task<(GroupId Group, string? Why, bool IsOld)> AskAsync(GroupId group)
         {
             try
             {
                 var facts = await clients.Of(group).Operations.DescribeAsync(looksForKeys: false, stop).ConfigureAwait(false);
-                return (group, facts.Restoring is null ? null : $"group '{group.Name}' holds only a part of a backup");
+                var why = facts.Restoring is null ? null : $"group '{group.Name}' holds only a part of a backup";
+                return (group, why, facts.Level < GroupLevel.Increments);
             }
             catch (OperationFailedException e)
             {
-                return (group, e.Message);
+                return (group, e.Message, false);
             }
         }
     }
@@ -118,17 +138,17 @@ internal sealed class Cutter(
 
     private void RequireSkipped(List<string> troubles)
     {
-        if (troubles.Count == 0 || options.SkipUnavailable)
+        if (troubles.Count == 0 || Options.SkipUnavailable)
             return;
         var others = troubles.Count > 1 ? $", and {troubles.Count - 1} more cannot be saved" : "";
         throw new OperationFailedException(Outcome.Unavailable, $"{troubles[0]}{others}: see 'actors status', or add --skip-unavailable");
     }
 
-    private Task<Step> HoldAsync(GroupId group, UInt128 id) =>
-        SubmitAsync(group, Operation.Hold(id, holdLimit));
-
-    private Task<Step> ReleaseAsync(Step hold, UInt128 id) =>
-        SubmitAsync(hold.Group, Operation.Release(id, hold.Reply.Index));
+    private Task<Step> ReleaseAsync(Step hold, UInt128 id, NoteOrder? notes)
+    {
+        var takesNotes = hold.Reply.Outcome is Outcome.Ok && StateFacts.Of(hold.Reply) is { SavesKeys: true, Level: >= GroupLevel.Increments };
+        return SubmitAsync(hold.Group, Operation.Release(id, hold.Reply.Index, takesNotes ? notes : null));
+    }
 
     private async Task<Step> SubmitAsync(GroupId group, Operation operation)
     {

@@ -8,14 +8,16 @@ namespace Actors.Clustering;
 /// <summary>Decides which parts of a backup are restored, and under which names. The program may have changed since the backup.</summary>
 /// <param name="exists">True when the cluster has a group or keyspace of this name that is not retired.</param>
 internal sealed class RestoreMapping(
-    Manifest manifest, RestoreOptions options, ChunkReader chunks, IDefinitionReader? program, Func<string, bool> exists)
+    Chain chain, RestoreOptions options, LayerReader reader, IDefinitionReader? program, Func<string, bool> exists)
 {
+    private readonly Manifest _manifest = chain.Point;
+
     public List<(SavedPart Part, string Name)> Parts { get; } = [];
 
     public List<string> Warnings { get; } = [];
 
     /// <summary>True when each sender and target of messages returns to the same moment under the same name, or is gone.</summary>
-    public bool IsWhole { get; private set; } = manifest.IsWhole && options is { Selection.Scope: BackupScope.All, Map.Count: 0 };
+    public bool IsWhole { get; private set; } = chain.Point.IsWhole && options is { Selection.Scope: BackupScope.All, Map.Count: 0 };
 
     /// <summary>The end of a refusal of one part.</summary>
     /// <param name="isSetting">True for <c>actors.restore-from</c>.</param>
@@ -25,13 +27,13 @@ internal sealed class RestoreMapping(
 
     public async Task DecideAsync()
     {
-        var retired = options.Selection.Scope is BackupScope.All ? manifest.Retired ?? [] : [];
+        var retired = options.Selection.Scope is BackupScope.All ? _manifest.Retired ?? [] : [];
         var named = options.Skip.Except(retired).Concat(options.Map.Keys);
-        if (named.Except(manifest.Parts.Select(part => part.Name)).FirstOrDefault() is { } unknown)
-            throw Refused($"backup {manifest.Id} has no group or keyspace '{unknown}' to skip or map: correct or remove that name");
+        if (named.Except(_manifest.Parts.Select(part => part.Name)).FirstOrDefault() is { } unknown)
+            throw Refused($"backup {_manifest.Id} has no group or keyspace '{unknown}' to skip or map: correct or remove that name");
         foreach (var name in retired.Where(name => exists(name) || IsProjection(name)))
             RequireSkipped(name);
-        foreach (var part in manifest.PartsOf(options.Selection))
+        foreach (var part in _manifest.PartsOf(options.Selection))
         {
             if (await WhyLeftOutAsync(part).ConfigureAwait(false) is { } reason)
             {
@@ -46,7 +48,7 @@ internal sealed class RestoreMapping(
         }
 
         if (Parts.CountBy(each => each.Name).FirstOrDefault(name => name.Value > 1).Key is { } twice)
-            throw Refused($"two parts of backup {manifest.Id} would be restored as '{twice}': skip or map one of them");
+            throw Refused($"two parts of backup {_manifest.Id} would be restored as '{twice}': skip or map one of them");
     }
 
     // After a rollback, the program has a group again that the backup's release had removed.
@@ -54,7 +56,7 @@ internal sealed class RestoreMapping(
     {
         if (!options.Skip.Contains(retired))
         {
-            throw Refused($"backup {manifest.Id} lacks '{retired}', which was retired then: name an earlier backup, "
+            throw Refused($"backup {_manifest.Id} lacks '{retired}', which was retired then: name an earlier backup, "
                 + "or let it begin empty with --skip or actors.restore-skip");
         }
 
@@ -89,9 +91,12 @@ internal sealed class RestoreMapping(
         if (part.IsKeyspace || program is null)
             return false;
         byte[] lastKey = [];
-        await chunks.ReadAsync(part.Chunks.TakeLast(1), pairs =>
+        var layers = chain.LayersOf(part);
+        if (layers is [var only])
+            layers[0] = only with { Part = part with { Chunks = [.. part.Chunks.TakeLast(1)] } };
+        await reader.ReadAsync(layers, null, pairs =>
         {
-            lastKey = pairs is [.., var last] ? last.Key[1..] : [];
+            lastKey = pairs is [.., var last] ? last.Key[1..] : lastKey;
             return Task.CompletedTask;
         }).ConfigureAwait(false);
         return program.IsOfProjection(part.Name, part.StateMachine, lastKey);

@@ -16,6 +16,7 @@ internal sealed class RestoreRun(
         RetiredGroup.In(metadata.Local.Copy).Where(each => each.IsRetired).DistinctBy(each => each.Name).ToDictionary(each => each.Name);
 
     private readonly Dictionary<string, byte[]> _firstKeys = [];        // of each chunk, from the check before the fill
+    private Chain _chain = null!;
     private Manifest _manifest = null!;
     private List<RestoreTarget> _targets = [];
 
@@ -25,8 +26,9 @@ internal sealed class RestoreRun(
     public async Task<BackupSummary> RunAsync(RestoreOptions options, string key)
     {
         var record = RestoreRecord.In(Root, key) is { Phase: not RestorePhase.Done } open ? open : new RestoreRecord(key);
-        var backup = options.Backup ?? (record.Phase is RestorePhase.Ending ? record.Backup : null);
-        _manifest = await repository.ChooseAsync(backup, options.Selection, stop).ConfigureAwait(false);
+        var continues = record.Phase is RestorePhase.Ending && options is { Backup: null, Time: null };
+        _chain = await repository.ChooseAsync(continues ? options with { Backup = record.Backup } : options, stop).ConfigureAwait(false);
+        _manifest = _chain.Point;
         if (record.Phase is RestorePhase.Ending && key == RestoreRecord.First && record.Backup != _manifest.Id)
             throw Refused($"the cluster has the data of backup {record.Backup} already: name that one");
         if (record.Backup == _manifest.Id && record.Fingerprint != options.Fingerprint)
@@ -47,7 +49,7 @@ internal sealed class RestoreRun(
 
         await ResumablyAsync(CompleteAsync(record)).ConfigureAwait(false);
         await WarnOfPausedAsync().ConfigureAwait(false);
-        return (_manifest with { Parts = _targets.ConvertAll(each => each.Part with { Name = each.Name }) }).Summary with
+        return (_manifest with { Parts = _targets.ConvertAll(each => each.Restored) }).Summary with
         {
             Warnings = [.. _warnings, .. _targets.Select(WarningOf).Where(line => line.Length > 0)],
         };
@@ -67,12 +69,12 @@ internal sealed class RestoreRun(
 
     private async Task SelectAsync(RestoreOptions options)
     {
-        var chunks = new ChunkReader(repository, _manifest, new StepMeter("", 0, null, self.Time), stop);
-        var mapping = new RestoreMapping(_manifest, options, chunks, catalog?.Reader, Exists);
+        var mapping = new RestoreMapping(_chain, options, new LayerReader(repository, StepMeter.Silent, stop), catalog?.Reader, Exists);
         await mapping.DecideAsync().ConfigureAwait(false);
         _warnings.AddRange(mapping.Warnings);
         _targets = mapping.Parts.ConvertAll(each => new RestoreTarget(self, metadata.Local, held, each.Part, each.Name, stop)
         {
+            Layers = _chain.LayersOf(each.Part),
             IsOfWholeCluster = mapping.IsWhole,
             IsCopy = options.As is not null && each.Name != each.Part.Name,
             Replaces = options.Replace,
@@ -112,8 +114,8 @@ internal sealed class RestoreRun(
         var isFirst = earlier.Key == RestoreRecord.First;
         var definitions = missing.ConvertAll(target => SavedDefinitions.For(self, catalog, target, AdviceFor(target)));
         await Task.WhenAll(_targets.Select(CheckAsync)).ConfigureAwait(false);
-        var checker = new ChunkReader(repository, _manifest, MeterOf("checking"), stop) { FirstKeys = _firstKeys };
-        await checker.ReadAsync(_targets.SelectMany(target => target.Part.Chunks)).ConfigureAwait(false);
+        var checker = new LayerReader(repository, MeterOf("checking"), stop) { FirstKeys = _firstKeys };
+        await checker.CheckAsync(_targets.SelectMany(target => target.Layers)).ConfigureAwait(false);
         if (_targets.Exists(target => target.IsCopy))
         {
             // The record comes before the copy, which would otherwise count for readiness at first.
@@ -261,10 +263,8 @@ internal sealed class RestoreRun(
     private Task FillAsync(UInt128 id)
     {
         var meter = MeterOf("restoring");
-        var ranges = _targets.SelectMany(target => ParallelFill.RangesOf(target, OwnersOfChunks(target)));
-        return ParallelFill.RunAsync(ranges, end => new ChunkReader(repository, _manifest, meter, end), id, stop);
-
-        List<int> OwnersOfChunks(RestoreTarget target) => [.. target.Part.Chunks.Select(chunk => target.OwnerOf(_firstKeys[chunk]))];
+        var ranges = _targets.SelectMany(target => ParallelFill.RangesOf(target, chunk => target.OwnerOf(_firstKeys[chunk])));
+        return ParallelFill.RunAsync(ranges, end => new LayerReader(repository, meter, end), id, stop);
     }
 
     private async Task WarnOfPausedAsync()
@@ -276,7 +276,8 @@ internal sealed class RestoreRun(
             _warnings.Add("restored messages, timers or effects are paused: see 'actors status', then run or drop them");
     }
 
-    private StepMeter MeterOf(string step) => new(step, _targets.Sum(target => target.Part.Bytes), progress, self.Time);
+    private StepMeter MeterOf(string step) =>
+        new(step, _targets.SelectMany(target => target.Layers).Sum(layer => layer.Part.Bytes), progress, self.Time);
 
     private Task RecordAsync(RestoreRecord record, params IEnumerable<RootRow> rows) =>
         held.ChangeAsync(same => same, [record.ToRow(), .. rows]);

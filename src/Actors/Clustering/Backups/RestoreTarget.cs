@@ -20,10 +20,18 @@ internal sealed class RestoreTarget(
     private DataSet _set = null!;
     private StateFacts[] _facts = [];
     private long[] _next = [];      // for each owner, the number of chunks that it had at the beginning
+    private long _filledKeys;
+    private long _filledBytes;
 
     public SavedPart Part => part;
 
     public string Name => name;
+
+    /// <summary>The rows of the part, oldest first.</summary>
+    public required IReadOnlyList<Layer> Layers { get; init; }
+
+    /// <summary>The part under its new name. Only the fill counts the rows of merged layers.</summary>
+    public SavedPart Restored => (Layers is [_] ? part : part with { Keys = _filledKeys, Bytes = _filledBytes }) with { Name = name };
 
     /// <summary>See <see cref="Restore.OfWholeCluster"/>.</summary>
     public bool IsOfWholeCluster { get; init; }
@@ -169,12 +177,13 @@ internal sealed class RestoreTarget(
     public int OwnerOf(ReadOnlySpan<byte> key) => _set.Map?.Find(key[1..]) ?? 0;
 
     /// <summary>Sends each key to its owner. Each try cuts the same chunks, so a group gets only those that it lacks.</summary>
-    public async Task FillAsync(FillRange range, ChunkReader reader, UInt128 id)
+    public async Task FillAsync(FillRange range, LayerReader reader, UInt128 id)
     {
         var (owner, feed) = (range.FirstOwner, FeedOf(range.FirstOwner));
-        reader.IsWanted = key => OwnerOf(key.Span) is var own && own >= range.FirstOwner && own < range.EndOwner;
-        await reader.ReadAsync(range.Chunks, async pairs =>
+        await reader.ReadAsync(range.Layers, IsWanted, async pairs =>
         {
+            Interlocked.Add(ref _filledKeys, pairs.Count);
+            Interlocked.Add(ref _filledBytes, pairs.Sum(pair => (long)pair.Key.Length + pair.Value.Length));
             foreach (var owned in pairs.GroupBy(pair => OwnerOf(pair.Key)))
             {
                 if (owned.Key != owner)
@@ -187,6 +196,8 @@ internal sealed class RestoreTarget(
             }
         }).ConfigureAwait(false);
         await NamedAsync(_set.Owners[owner], feed.FlushAsync()).ConfigureAwait(false);
+
+        bool IsWanted(ReadOnlyMemory<byte> key) => OwnerOf(key.Span) is var own && own >= range.FirstOwner && own < range.EndOwner;
 
         RestoreFeed FeedOf(int number) => new(OperationsOf(_set.Owners[number]), id, _next[number], stop);
     }

@@ -40,7 +40,7 @@ internal sealed class RestoredBoundaries(
         var shards = (int)Math.Min(part.Bytes / (settings.SplitAboveBytes / 2), Math.Min(part.Chunks.Count, KeyspaceSettings.MaxShards));
         var firstChunks = Enumerable.Range(0, shards).Skip(1).Select(shard => part.Chunks[(int)((long)shard * part.Chunks.Count / shards)]);
         var places = new List<byte[]>();
-        await new ChunkReader(repository, manifest, new StepMeter("", 0, null, self.Time), stop).ReadAsync(firstChunks, pairs =>
+        await new ChunkReader(repository, manifest, StepMeter.Silent, stop).ReadAsync(firstChunks, pairs =>
         {
             if (pairs is [{ Key: [_, .. var key] }, ..] && part.Order!.LengthIn(key) is > 0 and var length)
                 places.Add(key[..length]);

@@ -22,6 +22,7 @@ internal static class SavedDefinitions
                 set.HistoryIn(cut.Layout.Root),
                 SavedBoundaries.Seal(set.Ranges.Select(range => range.From), cipher),
                 [.. set.Owners.Select(group => cut.Marks.GetValueOrDefault(group)?.Revision ?? 0)]),
+            Owners = cut.IsNoted ? [.. set.Owners.Select(group => group.Value)] : null,
             Settings = created?.Settings ?? MainSettingsOf(set.Map is null ? self.SettingsOf(set.Id) : null),
             IsCreated = created is not null,
         };

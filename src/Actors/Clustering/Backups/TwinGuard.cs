@@ -44,7 +44,7 @@ internal sealed class TwinGuard(BackupRepository repository, CancellationToken s
             // Each twin has other processes, so the last backup of each process shows the generations of all twins.
             foreach (var ofProcess in ids.GroupBy(id => BackupSerial.In(id)?.Writer))
             {
-                var last = await repository.ReadAsync(Cluster, ofProcess.Last(), stop).ConfigureAwait(false);
+                var last = await repository.ReadAsync(new(Cluster, ofProcess.Last()), stop).ConfigureAwait(false);
                 if (last is null || last.Generation == generation)
                     return true;
             }

@@ -38,6 +38,12 @@ internal sealed class ClusterMeter
         BackupGauge(
             "actors.backup.interval", "s", "actors.backup.every; 0 without a schedule", (status, _) => status.Every?.TotalSeconds ?? 0);
         BackupGauge(
+            "actors.backup.point.age", "s", "The age of the newest increment or good backup; -1 without one",
+            (status, now) => now - status.LastPointTime is { } age ? Math.Max(0, age.TotalSeconds) : -1);
+        BackupGauge(
+            "actors.backup.point.interval", "s", "actors.backup.increment-every; 0 without increments",
+            (status, _) => status.IncrementEvery?.TotalSeconds ?? 0);
+        BackupGauge(
             "actors.backup.failed", null, "1 when the last scheduled backup has failed", (status, _) => status.Failure is "" ? 0 : 1);
         BackupGauge(
             "actors.backup.twin", null, "1 when the target has backups of a cloned cluster", (status, _) => status.Twin is "" ? 0 : 1);

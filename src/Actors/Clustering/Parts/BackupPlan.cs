@@ -10,6 +10,15 @@ internal sealed record BackupPlan
     /// <summary>Null without a schedule. It needs <see cref="To"/>.</summary>
     public TimeSpan? Every { get; init; }
 
+    /// <summary>Null without increments. It needs <see cref="Every"/>.</summary>
+    public TimeSpan? IncrementEvery { get; init; }
+
+    /// <summary>After so many increments, one covers them all.</summary>
+    public int RollUpAfter { get; init; } = 60;
+
+    /// <summary>Gives a simulation a full backup of the cut of an increment, under the same id. Null skips that cut.</summary>
+    public Func<BackupRepository?>? Witness { get; init; }
+
     /// <summary>Null keeps all backups.</summary>
     public TimeSpan? Keep { get; init; }
 

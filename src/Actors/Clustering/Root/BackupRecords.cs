@@ -5,9 +5,12 @@ using Actors.Wire;
 namespace Actors.Clustering;
 
 /// <summary>The root's record of the backups: who works on them, and how the last ones went.</summary>
+/// <remarks>The increments have a record and a lock of their own, so that they continue during a full backup or a restore.</remarks>
 internal sealed record BackupRecord
 {
     public const string Key = "backup";
+
+    public const string IncrementsKey = "increments";
 
     /// <summary>The random number of a <see cref="BackupLock"/>; 0 when there is none.</summary>
     public long Holder { get; init; }
@@ -39,11 +42,26 @@ internal sealed record BackupRecord
     /// <remarks>A legacy node drops this field when it takes the lock. So the cluster adopts the backups of that node too.</remarks>
     public string AdoptedThrough { get; init; } = "";
 
-    public static BackupRecord In(RootCopy copy) => copy.Rows.TryGetValue(Key, out var row) ? RootFields.Decode(row.Value, Read) : new();
+    /// <summary>The id of the full backup on which new increments build; empty for none. The increments copy it with their lock.</summary>
+    public string Base { get; init; } = "";
+
+    /// <summary>The cut of the last backup that was begun as a <see cref="Base"/>.</summary>
+    public UInt128 BaseCut { get; init; }
+
+    /// <inheritdoc cref="Backups.BackupStatus.FirstPointTime"/>
+    public DateTimeOffset FirstPointTime { get; init; }
+
+    /// <summary>True when the increments need a newer <see cref="Base"/>.</summary>
+    public bool NeedsBase { get; init; }
+
+    private bool KnowsIncrements => Base is not "" || BaseCut != 0 || NeedsBase;
+
+    public static BackupRecord In(RootCopy copy, string key = Key) =>
+        copy.Rows.TryGetValue(key, out var row) ? RootFields.Decode(row.Value, Read) : new();
 
     public bool IsHeldIn(RootCopy copy) => Holder != 0 && copy.Node(Node)?.Card.Start == Start && !copy.IsGone(Node);
 
-    public RootRow ToRow() => new(Key, RootFields.Encode(w =>
+    public RootRow ToRow(string key = Key) => new(key, RootFields.Encode(w =>
     {
         w.Int64(Holder);
         w.Text(Node.Value);
@@ -56,6 +74,12 @@ internal sealed record BackupRecord
         w.Int64(ScheduledAt.UtcTicks);
         w.Text(Failure[..Math.Min(Failure.Length, 1024)]);
         w.Text(AdoptedThrough);
+        if (!KnowsIncrements)
+            return;
+        w.Text(Base);
+        w.UInt128(BaseCut);
+        w.Int64(FirstPointTime.UtcTicks);
+        w.Bool(NeedsBase);
     }));
 
     private static BackupRecord Read(ref ByteReader r) => new()
@@ -71,6 +95,10 @@ internal sealed record BackupRecord
         ScheduledAt = new DateTimeOffset(r.Int64(), TimeSpan.Zero),
         Failure = r.Text(),
         AdoptedThrough = r.Remaining > 0 ? r.Text() : "",
+        Base = r.Remaining > 0 ? r.Text() : "",
+        BaseCut = r.Remaining > 0 ? r.UInt128() : 0,
+        FirstPointTime = new DateTimeOffset(r.Remaining > 0 ? r.Int64() : 0, TimeSpan.Zero),
+        NeedsBase = r.Remaining > 0 && r.Bool(),
     };
 }
 

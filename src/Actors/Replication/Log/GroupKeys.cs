@@ -98,6 +98,9 @@ internal sealed class GroupKeys
     /// <summary>State: the latest published changes, which belong to both generations; see <see cref="EventRing"/>.</summary>
     public StateKeys Events => State(2);
 
+    /// <summary>State: the keys that have changed since the cuts of backups; see <see cref="StoredNotes"/>.</summary>
+    public StateKeys Notes => State(3);
+
     /// <summary>State: the keys of one generation of the group's state.</summary>
     public StateKeys State(byte generation) => new([.. _prefix, generation]);
 

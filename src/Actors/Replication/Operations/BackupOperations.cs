@@ -28,7 +28,8 @@ internal sealed class BackupOperations(IStateMachine machine, StateSpace space, 
 
     public void Release(in Operation release, long index)
     {
-        if (!release.Encode().AsSpan().SequenceEqual(_hold))
+        var awaited = space.LibraryLevel >= GroupLevel.Increments ? Operation.Release(release.Backup, release.Revision) : release;
+        if (!awaited.Encode().AsSpan().SequenceEqual(_hold))
             throw new CommandRejectedException("the group has continued before its release");
         Released = (release.Backup, index);
         SetHold(null);

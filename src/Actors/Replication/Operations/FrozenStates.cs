@@ -1,13 +1,15 @@
 using System.Text;
 using Actors.Membership;
-using Actors.Replication.StateTransfer;
 using Actors.Wire;
 using Akka.Actor;
 
 namespace Actors.Replication.Operations;
 
 /// <summary>Replica → node: the state of a group at the release of a backup, or for a comparison.</summary>
-internal sealed record Frozen(UInt128 Cut, GroupId Group, FrozenState State) : INoSerializationVerificationNeeded;
+internal sealed record Frozen(UInt128 Cut, GroupId Group, FrozenState State) : INoSerializationVerificationNeeded
+{
+    public FrozenNotes? Notes { get; init; }
+}
 
 /// <summary>What the coordinator of a backup wants of <see cref="FrozenStates"/>.</summary>
 internal enum FrozenRequest : byte
@@ -18,6 +20,12 @@ internal enum FrozenRequest : byte
 
     /// <summary>Freezes one replica without its group. The answer has its revision and state machine; an older node's is empty.</summary>
     FreezeAlone = 4,
+
+    /// <summary>Asks for the <see cref="ChangeOutline"/> since an earlier cut. Only for groups at <see cref="GroupLevel.Increments"/>.</summary>
+    Outline = 5,
+
+    /// <summary>As <see cref="Read"/>, for the rows that have changed since an earlier cut.</summary>
+    ReadChanges = 6,
 }
 
 /// <summary>Keeps the frozen states of a node's replicas, and answers with their pages. A state outlives its replica.</summary>
@@ -29,7 +37,7 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
     /// <summary>The states of a cut are dropped when its coordinator is silent for so long.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<UInt128, Dictionary<GroupId, Pages>> _cuts = [];
+    private readonly Dictionary<UInt128, Dictionary<GroupId, FrozenPages>> _cuts = [];
     private UInt128 _dropped;       // a short backup ends before all replicas have heard of its release
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -43,23 +51,6 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
         w.Byte((byte)kind);
         w.UInt128(cut);
         return w;
-    }
-
-    /// <summary>Asks for the next page before the full key <paramref name="to"/>.</summary>
-    public static byte[] PageRequest(UInt128 cut, GroupId group, StateCursor from, byte[] to)
-    {
-        var w = Request(FrozenRequest.Read, cut);
-        w.Text(group.Value);
-        w.Block(from.Key.Span);
-        w.Int32(from.Offset);
-        w.Block(to);
-        return w.ToArray();
-    }
-
-    public static (StatePiece[] Pieces, StateCursor? Next) ReadPage(ReadOnlyMemory<byte> page)
-    {
-        var r = new ByteReader(page);
-        return (StateRange.Read(ref r), r.Remaining > 0 ? new StateCursor(r.Block(), r.Int32()) : null);
     }
 
     protected override void PostStop() => _cuts.Keys.ToList().ForEach(Drop);
@@ -84,7 +75,7 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
         }
 
         _cuts.TryAdd(m.Cut, []);
-        if (!_cuts[m.Cut].TryAdd(m.Group, new Pages(m.State)))
+        if (!_cuts[m.Cut].TryAdd(m.Group, new FrozenPages(m.State, m.Notes)))
             m.State.Dispose();
         Keep(m.Cut);
     }
@@ -135,10 +126,10 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
                 return null;
             }
 
-            if (kind is FrozenRequest.Read)
+            if (kind is FrozenRequest.Read or FrozenRequest.Outline or FrozenRequest.ReadChanges)
             {
                 return _cuts.GetValueOrDefault(cut)?.GetValueOrDefault(Fields.ReadGroup(ref r)) is { } pages
-                    ? pages.Read(new StateCursor(r.Block(), r.Int32()), r.Block().ToArray())
+                    ? pages.Answer(kind, ref r)
                     : new Applied(Outcome.Failed, default, 0, "it has restarted, or is behind");
             }
 
@@ -164,42 +155,4 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
     }
 
     private sealed record Silence(UInt128 Cut) : INoSerializationVerificationNeeded;
-
-    /// <summary>Continues one scan while the pages are asked for in order.</summary>
-    private sealed class Pages(FrozenState state)
-    {
-        private IEnumerator<KeyValuePair<byte[], byte[]>>? _pairs;
-        private StateCursor? _next;
-
-        public Applied Read(StateCursor from, byte[] to)
-        {
-            var (continues, pieces) = (_next?.Is(from) is true, new List<StatePiece>());
-            _next = null;       // a scan that has failed must not continue
-            if (!continues)
-            {
-                _pairs?.Dispose();
-                _pairs = state.Scan(from.Key.ToArray(), to).GetEnumerator();
-            }
-
-            if (continues || _pairs!.MoveNext())
-                _next = StateRange.Take(_pairs!, from, BackupFile.ChunkBytes, pieces);
-            if (RowLimits.WhyTooLarge(pieces, state.Names) is { } why)
-                return new Applied(Outcome.TooLarge, default, 0, $"{why}; shorten or remove it");
-            var w = new ByteWriter(BackupFile.ChunkBytes + 1024);
-            StateRange.Write(w, pieces);
-            if (_next is { } next)
-            {
-                w.Block(next.Key.Span);
-                w.Int32(next.Offset);
-            }
-
-            return new Applied(Outcome.Ok, w.Memory, 0, "");
-        }
-
-        public void Close()
-        {
-            _pairs?.Dispose();
-            state.Dispose();
-        }
-    }
 }

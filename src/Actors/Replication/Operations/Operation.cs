@@ -187,7 +187,9 @@ internal readonly record struct Operation
 
     public static Operation Hold(UInt128 cut, TimeSpan limit) => new(OperationKind.Hold, cut, (long)limit.TotalMilliseconds);
 
-    public static Operation Release(UInt128 cut, long revision) => new(OperationKind.Release, cut, revision);
+    /// <param name="notes">It needs <see cref="GroupLevel.Increments"/>.</param>
+    public static Operation Release(UInt128 cut, long revision, NoteOrder? notes = null) =>
+        new(OperationKind.Release, cut, revision, notes?.Encode());
 
     public static Operation Advance(UInt128 backup, long revision) => new(OperationKind.Advance, backup, revision);
 

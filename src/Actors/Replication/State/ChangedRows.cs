@@ -105,9 +105,7 @@ internal sealed class ChangedRows(int capacity = 0)
         return WithUnsorted(new ArraySegment<Row>(_sorted, first, Math.Max(0, PlaceOf(to) - first)), key => IsBetween(key, from, to));
     }
 
-    private static int Compare(byte[] a, byte[] b) => a.AsSpan().SequenceCompareTo(b);
-
-    private static bool IsCleared(KeyRange[] ranges, byte[] key)
+    public static bool IsCleared(KeyRange[] ranges, byte[] key)
     {
         foreach (var range in ranges)
         {
@@ -117,6 +115,8 @@ internal sealed class ChangedRows(int capacity = 0)
 
         return false;
     }
+
+    private static int Compare(byte[] a, byte[] b) => a.AsSpan().SequenceCompareTo(b);
 
     private static bool IsBetween(byte[] key, byte[] from, byte[] to) => Compare(key, from) >= 0 && Compare(key, to) < 0;
 

@@ -1,3 +1,4 @@
+using Actors.Wire;
 using Row = System.Collections.Generic.KeyValuePair<byte[], byte[]>;
 
 namespace Actors.Replication;
@@ -5,6 +6,9 @@ namespace Actors.Replication;
 /// <summary>The keys from <paramref name="From"/> on, and before <paramref name="To"/>.</summary>
 internal readonly record struct KeyRange(byte[] From, byte[] To)
 {
+    /// <summary>All full keys of the state machine.</summary>
+    public static KeyRange OfMachine { get; } = new([StateSpace.MachineSpace], [StateSpace.MachineSpace + 1]);
+
     public bool IsEmpty => Compare(From, To) >= 0;
 
     public static int Compare(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b) => a.SequenceCompareTo(b);
@@ -24,6 +28,37 @@ internal readonly record struct KeyRange(byte[] From, byte[] To)
 
         return keys;
     }
+
+    /// <summary>The same keys as ranges in order, of which no two touch.</summary>
+    public static KeyRange[] Union(IEnumerable<KeyRange> ranges)
+    {
+        var union = new List<KeyRange>();
+        foreach (var range in ranges.Where(each => !each.IsEmpty).OrderBy(each => each.From, Storage.BytesComparer.Instance))
+        {
+            if (union is not [.., var last] || Compare(last.To, range.From) < 0)
+                union.Add(range);
+            else if (Compare(last.To, range.To) < 0)
+                union[^1] = last with { To = range.To };
+        }
+
+        return [.. union];
+    }
+
+    public static KeyRange[] ReadAll(ref ByteReader r) =>
+        ByteReader.Array(ref r, 2 * sizeof(int), (ref each) => new KeyRange(each.Block().ToArray(), each.Block().ToArray()));
+
+    public static void WriteAll(ByteWriter w, KeyRange[] ranges)
+    {
+        w.Int32(ranges.Length);
+        foreach (var (from, to) in ranges)
+        {
+            w.Block(from);
+            w.Block(to);
+        }
+    }
+
+    /// <summary>The keys that both ranges have. The result may be empty.</summary>
+    public KeyRange Within(KeyRange other) => new(Compare(From, other.From) > 0 ? From : other.From, Compare(To, other.To) < 0 ? To : other.To);
 
     public bool Contains(ReadOnlySpan<byte> key) => Compare(key, From) >= 0 && Compare(key, To) < 0;
 

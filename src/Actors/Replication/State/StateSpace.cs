@@ -70,6 +70,9 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>True while a batch is on its way to the store.</summary>
     public bool IsFlushing { get; private set; }
 
+    /// <summary>The changes that the last flush has taken.</summary>
+    public ChangedRows LastBatch => _lastBatch!;
+
     public int Level { get; set; } = GroupLevel.First;
 
     public int LibraryLevel { get; set; } = GroupLevel.First;
@@ -323,6 +326,9 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         (IsFlushing, _lastBatch, _changes) = (true, _changes, new(Changes));
         return writes;
     }
+
+    /// <summary>A backup has seen the keys that the store lacks. So their deletion must be a change, and not only end one.</summary>
+    public void KeepLaterDeletions() => _unstored.Clear();
 
     /// <summary>Notes that the batch is in the store.</summary>
     public void Flushed() => IsFlushing = false;

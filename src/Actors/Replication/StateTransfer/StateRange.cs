@@ -20,6 +20,9 @@ internal readonly record struct StateCursor(ReadOnlyMemory<byte> Key, int Offset
 /// <param name="Bytes">The part.</param>
 internal readonly record struct StatePiece(ReadOnlyMemory<byte> Key, int Offset, int Total, ReadOnlyMemory<byte> Bytes)
 {
+    /// <summary>True when an increment says that the key is gone. <see cref="StateRange.Write"/> leaves that out.</summary>
+    public bool IsDeletion { get; init; }
+
     public bool EndsValue => Offset + Bytes.Length == Total;
 }
 

@@ -59,7 +59,11 @@ internal sealed class ReplicaInspection
     public void OnOperation(LogEntry entry)
     {
         if (_applier.Released.Index == entry.Index)
-            HandToNode(_applier.Released.Cut);
+            OnReleased(_applier.Released.Cut, NoteOrder.In(Operation.Decode(entry.Payload).Content));
+
+        // Notes name the purged keys. And a backup may have the rows of the state that is replaced.
+        if (_applier.Purge.Index == entry.Index || _applier.Replacement.Index == entry.Index)
+            _store.Notes.Drop();
         if (_applier.Compared.Index == entry.Index)
             HandToNode(_applier.Compared.Check);
         if (Operation.KindOf(entry) is OperationKind.Check)
@@ -80,7 +84,18 @@ internal sealed class ReplicaInspection
         AnswerFreezes();
     }
 
-    private void HandToNode(UInt128 id) => _context.Actor.Parent.Tell(new Frozen(id, _settings.Id, _applier.Freeze()), _context.Self);
+    private void OnReleased(UInt128 cut, NoteOrder? order)
+    {
+        HandToNode(cut);
+        if (order is not null)
+            _store.Notes.Mark(cut, order);
+    }
+
+    private void HandToNode(UInt128 id)
+    {
+        var state = _applier.Freeze();
+        _context.Actor.Parent.Tell(new Frozen(id, _settings.Id, state) { Notes = _store.Notes.Freeze(state) }, _context.Self);
+    }
 
     private void AnswerFreezes()
     {

@@ -18,7 +18,7 @@ internal sealed class BackupHold(IActorRef replica, ITimerScheduler timers)
     public void OnOrdered(in Request request, Epoch epoch)
     {
         var isOfBackup = Operation.KindOf(request) is OperationKind.Hold or OperationKind.Release;
-        if (!isOfBackup || request.Payload.Length != Operation.HeaderBytes)
+        if (!isOfBackup || request.Payload.Length < Operation.HeaderBytes)
             return;
         var operation = Operation.Decode(request.Payload);
         if (operation.Kind is OperationKind.Hold)

@@ -14,6 +14,9 @@ internal sealed class ReplicaStore
     /// <summary>A batch of state shares a sync with entries. At this size, it hardly delays them.</summary>
     private const int SmallBatchBytes = 256 << 10;
 
+    /// <summary>The notes may always take so much, unless the log may take less.</summary>
+    private const int SmallNotesBytes = 4 << 20;
+
     private readonly ReplicaContext _context;
     private readonly ReplicationEnvironment _environment;
     private readonly GroupSettings _settings;
@@ -40,6 +43,7 @@ internal sealed class ReplicaStore
             FirstRevision = _settings.FirstRevision,
             WhyClosed = () => _environment.Root?.WhyClosed(_settings.Id),
         };
+        Notes = new StoredNotes(Keys.Notes, Applier);
         LimitBuffers(_environment.MemoryShare);
     }
 
@@ -58,6 +62,8 @@ internal sealed class ReplicaStore
     public LossHistory History { get; }
 
     public Applier Applier { get; }
+
+    public StoredNotes Notes { get; }
 
     public Saves Saves { get; } = new();
 
@@ -103,6 +109,7 @@ internal sealed class ReplicaStore
         Applier.Load();
         NoteLevel(Applier.Level);
         Applier.Events.Load(_environment.Store, Keys.Events, Applier.Revision);
+        Notes.Load(_environment.Store);
         return Records.Load(_environment.Store);
     }
 
@@ -164,11 +171,16 @@ internal sealed class ReplicaStore
         FlushBegins?.Invoke();
         var writes = Applier.TakeFlush();
         Applier.Events.SaveTo(writes, Keys.Events, Applier.Revision);
+        Notes.SaveTo(writes, MayNotesTake);
         Flushing?.Invoke(writes);
         if (_settings.IsLossy)
             Records.AddPast(writes, Applier.Position.Index);
         _writer.Tell(new StoreWrite(writes, false, _context.Self, Flushed.Instance));
     }
+
+    // The limit grows with the state. So saving the state whole never costs much more than the changes that have overflowed.
+    private bool MayNotesTake(long bytes) =>
+        bytes <= Math.Min(SmallNotesBytes, _settings.LogLimitBytes) || (Space < SpaceLevel.Full && bytes <= StateBytes / 4);
 
     public void OnApplied()
     {

@@ -240,6 +240,7 @@ internal sealed class SnapshotTransfer(ReplicaContext context, ReplicaStore stor
     {
         writes.DeleteRange(Table.State, store.StateKeys.Of([]), store.StateKeys.End);
         writes.DeleteRange(Table.State, store.Keys.Events.Of([]), store.Keys.Events.End);
+        writes.DeleteRange(Table.State, store.Keys.Notes.Of([]), store.Keys.Notes.End);
         writes.Put(Table.Meta, store.Keys.Base, (startOfLog with { Generation = SpareGeneration }).Encode());
     }
 

@@ -1,0 +1,39 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Actors.Backups;
+
+/// <summary>Reads and writes the times of points.</summary>
+internal static partial class PointTime
+{
+    public const string Advice = "write a date, a time and a zone, such as 2027-01-31T14:06Z or 2027-01-31T15:06+01:00";
+
+    private const string IdFormat = "yyyyMMdd-HHmmss-fff";
+
+    /// <summary>Null unless the text has a date, a time and a zone.</summary>
+    public static DateTimeOffset? Parse(string text)
+    {
+        if (Form().Match(text.Trim()) is not { Success: true, Groups: var words })
+            return null;
+        var zone = words["sign"].Success ? $"{words["sign"]}{words["hours"]}:{words["minutes"].Value.PadLeft(2, '0')}" : "Z";
+        return DateTimeOffset.TryParse($"{words["date"]}T{words["time"]}{zone}", CultureInfo.InvariantCulture, out var time) ? time : null;
+    }
+
+    /// <summary>Rounded up to a second, so that a restore to the shown time includes the point.</summary>
+    public static string Text(DateTimeOffset time) => $"{time.UtcDateTime.AddMilliseconds(999):u}";
+
+    /// <summary>The least time for an id without one.</summary>
+    public static DateTimeOffset OfId(string id)
+    {
+        var start = id.AsSpan(0, Math.Min(id.Length, IdFormat.Length));
+        return DateTimeOffset.TryParseExact(start, IdFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            ? time
+            : default;
+    }
+
+    [GeneratedRegex(
+        @"^(?<date>[0-9]{4}-[0-9]{2}-[0-9]{2})[T ](?<time>[0-9]{1,2}:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,9})?)?) ?"
+        + "(Z|UTC|GMT|(?<sign>[+-])(?<hours>[0-9]{2})(:?(?<minutes>[0-9]{2}))?)$",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Form();
+}

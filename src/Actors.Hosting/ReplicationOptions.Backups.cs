@@ -70,6 +70,7 @@ public sealed partial class ReplicationOptions
             To = to is null ? null : InSetting("backup.key-file", () => RepositoryIn(to)),
             Every = BackupEvery,
             IncrementEvery = Backup.IncrementEvery,
+            RollUpAfter = Backup.RollUpAfter,
             Keep = Backup.Keep,
             BytesPerSecond = Backup.BytesPerSecond,
             HoldLimit = Backup.HoldLimit,

@@ -167,6 +167,17 @@ tests:
           - { labels: '{alertname="ActorsBackupFails"}', value: 1 }
           - { labels: '{alertname="ActorsRestoreAwaited"}', value: 1 }
 
+  - name: Increments that stop are seen, but not one that is late, or a cluster without them
+    interval: 1m
+    input_series:
+      - { series: 'actors_backup_point_age_seconds{job="shop",node="n1"}', values: '30x5 30+60x6 30x5 30+60x20' }
+      - { series: 'actors_backup_point_interval_seconds{job="shop",node="n1"}', values: '60x40' }
+      - { series: 'actors_backup_point_age_seconds{job="plain",node="n1"}', values: '9000x40' }
+      - { series: 'actors_backup_point_interval_seconds{job="plain",node="n1"}', values: '0x40' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 12m }
+      - { expr: *firing, eval_time: 32m, exp_samples: [{ labels: '{alertname="ActorsRestorePointOld"}', value: 1 }] }
+
   - name: The backups of a twin are seen at once
     interval: 1m
     input_series:

@@ -35,4 +35,7 @@ public sealed record BackupSettings
 
     /// <summary>The application's own target, instead of <see cref="To"/>. The application disposes of it.</summary>
     public IBackupTarget? Target { get; init; }
+
+    /// <inheritdoc cref="BackupPlan.RollUpAfter"/>
+    internal int RollUpAfter { get; init; } = Defaults.RollUpAfter;
 }

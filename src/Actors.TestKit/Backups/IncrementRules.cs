@@ -32,6 +32,8 @@ internal sealed class IncrementRules
     /// <summary>The increments that are not too old, oldest first. One whose node died before its record may lack its chain.</summary>
     public IEnumerable<Manifest> Kept => _seen.Values.Where(point => _recorded.Contains(point.Id) && _lastFullTime - point.Time <= _keep);
 
+    public BackupCipher Cipher => _bucket.Direct.Cipher;
+
     public BackupRecord Record => BackupRecord.In(_cluster.Root, BackupRecord.IncrementsKey);
 
     private Simulation Simulation => _cluster.Simulation;
@@ -56,7 +58,7 @@ internal sealed class IncrementRules
             if (!IsOfIncrement(path))
                 _lastFullTime = new[] { _lastFullTime, PointTime.OfId(id) }.Max();
             else if (!_seen.ContainsKey(id))
-                _seen[id] = Manifest.Decode(path, _bucket.Files[path], _bucket.Direct.Cipher);
+                _seen[id] = Manifest.Decode(path, _bucket.Files[path], Cipher);
         }
 
         var fresh = new List<Manifest>();
@@ -99,8 +101,7 @@ internal sealed class IncrementRules
         if (_witnesses.Find(each => each.Files.ContainsKey(path)) is not { } witness)
             return;
         _witnesses.Remove(witness);
-        var cipher = witness.Direct.Cipher;
-        var wanted = witness.RowsOf(new Chain([Manifest.Decode(path, witness.Files[path], cipher)], cipher)).ConvertAll(Text);
+        var wanted = witness.RowsOf(new Chain([Manifest.Decode(path, witness.Files[path], Cipher)], Cipher)).ConvertAll(Text);
         var merged = MergedRowsOf(point);
         if (!merged.SequenceEqual(wanted))
         {

@@ -37,7 +37,8 @@ internal sealed class IncrementUpsets
         rules.Matched += point =>
         {
             _matches++;
-            if (point.Parts.Any(part => part is { Name: Scribbles.Group, Replaced.Content: not null, HadKeys: true, Keys: < 10 }))
+            var replaced = point.Parts.FirstOrDefault(part => part.Name == Scribbles.Group)?.Replaced?.OpenRanges(rules.Cipher);
+            if (replaced is [{ From.Length: > 1 }])
                 Simulation.Reached(Cleared);
             if (_hasPurged)
                 Simulation.Reached(Purged);

@@ -4,19 +4,23 @@ using System.Text.RegularExpressions;
 namespace Actors.Backups;
 
 /// <summary>Reads and writes the times of points.</summary>
-internal static partial class PointTime
+internal static class PointTime
 {
     public const string Advice = "write a date, a time and a zone, such as 2027-01-31T14:06Z or 2027-01-31T15:06+01:00";
 
     private const string IdFormat = "yyyyMMdd-HHmmss-fff";
 
+    private const string Form = @"^(?<date>[0-9]{4}-[0-9]{2}-[0-9]{2})[T ](?<hour>[0-9]{1,2})(?<rest>:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,9})?)?) ?"
+        + "(Z|UTC|GMT|(?<sign>[+-])(?<hours>[0-9]{2})(:?(?<minutes>[0-9]{2}))?)$";
+
     /// <summary>Null unless the text has a date, a time and a zone.</summary>
     public static DateTimeOffset? Parse(string text)
     {
-        if (Form().Match(text.Trim()) is not { Success: true, Groups: var words })
+        if (Regex.Match(text.Trim().ToUpperInvariant(), Form) is not { Success: true, Groups: var words })
             return null;
         var zone = words["sign"].Success ? $"{words["sign"]}{words["hours"]}:{words["minutes"].Value.PadLeft(2, '0')}" : "Z";
-        return DateTimeOffset.TryParse($"{words["date"]}T{words["time"]}{zone}", CultureInfo.InvariantCulture, out var time) ? time : null;
+        var standard = $"{words["date"]}T{words["hour"].Value.PadLeft(2, '0')}{words["rest"]}{zone}";
+        return DateTimeOffset.TryParse(standard, CultureInfo.InvariantCulture, out var time) ? time : null;
     }
 
     /// <summary>Rounded up to a second, so that a restore to the shown time includes the point.</summary>
@@ -30,10 +34,4 @@ internal static partial class PointTime
             ? time
             : default;
     }
-
-    [GeneratedRegex(
-        @"^(?<date>[0-9]{4}-[0-9]{2}-[0-9]{2})[T ](?<time>[0-9]{1,2}:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,9})?)?) ?"
-        + "(Z|UTC|GMT|(?<sign>[+-])(?<hours>[0-9]{2})(:?(?<minutes>[0-9]{2}))?)$",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex Form();
 }

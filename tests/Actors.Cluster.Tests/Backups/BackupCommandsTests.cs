@@ -1,3 +1,5 @@
+using Actors.Backups;
+using Actors.Hosting;
 using static Microsoft.Playwright.Assertions;
 
 namespace Actors.Cluster.Tests;
@@ -16,6 +18,9 @@ public sealed class BackupCommandsTests(ITestOutputHelper output) : IDisposable
     private readonly Dictionary<string, string> _values = [];
 
     private string Target => _scratch.File("backups");
+
+    private string Increments =>
+        $$"""actors.backup { to = "{{Directory.CreateDirectory(Target).FullName.Escaped()}}", increment-every = 1 s }""";
 
     public void Dispose() => _scratch.Dispose();
 
@@ -138,6 +143,67 @@ public sealed class BackupCommandsTests(ITestOutputHelper output) : IDisposable
             NodeProgram.RunAsync([.. build.CommandLine, .. words], _scratch.Path).SucceedsAsync();
     }
 
+    [Fact]
+    public Task The_commands_list_and_check_increments_and_restore_a_time() => WithNodeAsync(Increments, async node =>
+    {
+        await FillAsync(node);
+        var time = await NextPointTimeAsync(node);
+        Assert.Equal(204, (await node.Http.PutAsync("key0", "spoiled")).Status);
+        await NextPointTimeAsync(node);
+
+        Assert.Contains("restore --time from", (await node.CommandAsync("backups", "list", Target).SucceedsAsync()).Output);
+        Assert.Contains(" increments", (await node.CommandAsync("backups", "check").SucceedsAsync()).Output);
+        await node.CommandAsync("status").SucceedsAsync("a restore can return to the points from ");
+        Assert.Matches(@"(?m)^actors_backup_point_age_seconds\{.*\} \d", await GetAsync(node, "/metrics"));
+        string[] restore = ["restore", "--group", "default", "--as", "copy", "--from", Target, "--cluster", "shop", "--time"];
+        await node.CommandAsync([.. restore, "2027-01-31 14:06"]).FailsInOneLineAsync(2, "a time and a zone");
+        await node.CommandAsync([.. restore, "2020-01-31 14:06Z"]).FailsInOneLineAsync(1, "name a time from ");
+        await node.CommandAsync([.. restore, $"{time:O}"]).SucceedsAsync("restored 20 keys");
+        await RequireValuesAsync(node, "/v1/groups/copy");
+    });
+
+    [LongFact]
+    public async Task The_tool_of_the_fourth_release_makes_and_restores_full_backups_and_removes_no_parent()
+    {
+        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.Fourth);
+        await WithNodeAsync(Increments, async node =>
+        {
+            await FillAsync(node);
+            await NextPointTimeAsync(node);
+            var first = Assert.Single(await new BackupRepository(new FolderTarget(Target)).ListAsync());
+            await RunAsync("backup", "--all", "--at", node.Http.Url);
+            await NextPointTimeAsync(node);
+
+            await RunAsync("backup", "--all", "--to", Target, "--keep", "0.001s", "--at", node.Http.Url);
+
+            Assert.StartsWith($"{first.Id}  good", (await node.CommandAsync("backups", "check", Target).SucceedsAsync()).Output);
+            Assert.Equal(3, (await RunAsync("backups", "check", Target)).Output.TrimEnd().Split('\n').Length);
+            await RunAsync("restore", "--group", "default", "--as", "copy", "--from", Target, "--at", node.Http.Url);
+            await RequireValuesAsync(node, "/v1/groups/copy");
+
+            await node.CommandAsync("backup", "--all", "--to", Target, "--keep", "0.001s").SucceedsAsync();
+            Assert.Single(Directory.GetDirectories(Path.Combine(Target, first.ClusterId, "increments")));
+            Assert.Contains(" increments", (await node.CommandAsync("backups", "check", Target).SucceedsAsync()).Output);
+        });
+
+        Task<CommandResult> RunAsync(params string[] words) =>
+            NodeProgram.RunAsync([.. released.CommandLine, .. words], _scratch.Path).SucceedsAsync();
+    }
+
+    [LongFact]
+    public async Task The_page_shows_the_span_of_the_increments()
+    {
+        Needs.Chromium();
+        await using var browser = await Browser.StartAsync();
+        await WithNodeAsync(Increments, async node =>
+        {
+            await NextPointTimeAsync(node);
+            var page = await browser.OpenAsync(node.Http.Url, output);
+            await Expect(page.Locator("#backup")).ToContainTextAsync("A restore can return to the points from 20");
+            await page.CloseAsync();
+        });
+    }
+
     [LongFact]
     public async Task The_page_shows_the_timers_of_a_keyspace_and_the_paused_ones_of_its_restored_copy()
     {
@@ -183,6 +249,14 @@ public sealed class BackupCommandsTests(ITestOutputHelper output) : IDisposable
     }
 
     private static async Task<string> GetAsync(RealNode node, string path) => (await node.Http.SendAsync(HttpMethod.Get, path)).Body;
+
+    /// <summary>The time of an increment that has begun after the call.</summary>
+    private async Task<DateTimeOffset> NextPointTimeAsync(RealNode node)
+    {
+        var (now, backups) = (DateTimeOffset.UtcNow, new BackupRepository(new FolderTarget(Target)));
+        return (await RealCluster.UntilAsync(
+            $"an increment of {node.Http.Url}", async () => (await backups.ListSpansAsync()).FirstOrDefault(span => span.To > now))).To;
+    }
 
     private async Task WithNodeAsync(string settings, Func<RealNode, Task> test, NodeBuild? build = null, bool serves = true)
     {

@@ -51,6 +51,42 @@ public sealed class RestoredShopTests(ITestOutputHelper output) : IDisposable
         Assert.InRange(await TokenAsync(nodes[0]), token + 1, long.MaxValue);
     }
 
+    /// <summary>The story "Undo a bad release" of the manual.</summary>
+    [LongFact]
+    public async Task After_a_bad_release_the_shop_returns_to_the_minute_before_it_in_new_folders()
+    {
+        const string Schedule = "backup { to = backups, increment-every = 1 s, keep = 14 d }";
+        var backups = new BackupRepository(new FolderTarget(Directory.CreateDirectory(_folder.File("backups")).FullName));
+        var old = Start(3, Schedule);
+        await Task.WhenAll(old.Select(node => node.ReadyAsync()));
+        await AddToEachCartAsync(old);
+        await NextPointAsync();
+        await AddToEachCartAsync(old);
+        await NextPointAsync();
+        var (good, before) = (await CartsAsync(old), DateTimeOffset.UtcNow);
+        await AddToEachCartAsync(old);
+        await NextPointAsync();
+        _machines.ForEach(machine => machine.Process.Kill());
+
+        var nodes = Start(3, $"{Schedule}, restore-from = backups, restore-time = \"{before:O}\"");
+        await Task.WhenAll(nodes.Select(node => AnswerAsync(node, "/healthz/serving")));
+
+        Assert.Equal(good, await CartsAsync(nodes));
+        Assert.Contains(_machines[3..], machine => machine.Process.Log.Contains("-i of cluster 'shop'", StringComparison.Ordinal));
+        await AddToEachCartAsync(nodes);
+        await NextPointAsync();
+        Assert.Equal(2, (await backups.ListSpansAsync()).DistinctBy(span => span.ClusterId).Count());
+
+        async Task NextPointAsync()
+        {
+            var now = DateTimeOffset.UtcNow;
+            await RealCluster.UntilAsync("an increment", async () => (await backups.ListSpansAsync()).FirstOrDefault(span => span.To > now));
+        }
+
+        static Task<string[]> CartsAsync(HttpNode[] nodes) =>
+            Task.WhenAll(Enumerable.Range(0, Carts).Select(cart => AnswerAsync(nodes[cart % nodes.Length], $"/carts/{cart}")));
+    }
+
     public void Dispose()
     {
         foreach (var (process, http) in _machines)

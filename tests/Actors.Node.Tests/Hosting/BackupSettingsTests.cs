@@ -34,6 +34,13 @@ public sealed class BackupSettingsTests : IDisposable
     [InlineData("restore-from = old, restore-map.a = actors.root", "actors.restore-map takes names of your own groups")]
     [InlineData("restore-from = old, restore-map.a = b, restore-skip = [a]", "actors.restore-skip and map both name 'a'")]
     [InlineData("restore-backup = 1", "actors.restore-backup needs actors.restore-from")]
+    [InlineData("backup.increment-every = 1 min", "actors.backup.to is missing")]
+    [InlineData("backup { to = b, every = 1 min, increment-every = 1 min }", "actors.backup.increment-every must be at least 1 s, and")]
+    [InlineData("backup { to = b, increment-every = 1 }", "actors.backup.increment-every = 1 has no unit")]
+    [InlineData("restore-from = old, restore-time = \"2027-01-31 14:06\"", "actors.restore-time is '2027-01-31 14:06': write a date")]
+    [InlineData("restore-time = \"2027-01-31T14:06Z\"", "actors.restore-time needs actors.restore-from")]
+    [InlineData("restore-cluster = shop", "actors.restore-cluster needs actors.restore-from")]
+    [InlineData("restore-from = old, restore-backup = 1, restore-cluster = shop", "actors.restore-backup names one point already")]
     public void A_wrong_setting_is_refused_with_its_name(string settings, string line)
     {
         var message = Assert.Throws<ConfigurationException>(() => PlanOf(settings)).Message;
@@ -58,6 +65,18 @@ public sealed class BackupSettingsTests : IDisposable
         Assert.Equal([1, 7, 0, 10], [plan.Every?.TotalHours, plan.Keep?.TotalDays, plan.BytesPerSecond, plan.HoldLimit.TotalSeconds]);
         Assert.NotEmpty(plan.To.Cipher.KeyId);
         Assert.Equal(plan.To.Cipher.KeyId, plan.RestoreFrom.Cipher.KeyId);
+    }
+
+    [Fact]
+    public void Increments_bring_a_daily_backup_and_a_restore_takes_a_time_and_a_cluster()
+    {
+        var plan = PlanOf("""
+            backup { to = b, increment-every = 1 min }
+            restore-from = old, restore-time = "2027-01-31T15:06+01:00", restore-cluster = shop
+            """);
+
+        Assert.Equal([1, 1], [plan.IncrementEvery?.TotalMinutes, plan.Every?.TotalDays]);
+        Assert.Equal((new DateTimeOffset(2027, 1, 31, 14, 6, 0, TimeSpan.Zero), "shop"), (plan.Restore!.Time, plan.Restore.Cluster));
     }
 
     [Theory]

@@ -40,7 +40,13 @@ public sealed class StoredRootRecordsTests
     {
         var record = new BackupRecord { Holder = 7, Node = new NodeId("n1"), Work = "a backup", LastGoodId = "2", AdoptedThrough = "1" };
         var ledger = new BackupLedger([new(Writer: 5, Number: 9)], Forgotten: 3, Twin: "twin");
+        var increments = record with { Base = "3", BaseCut = 4, FirstPointTime = DateTimeOffset.UnixEpoch, NeedsBase = true };
 
-        Require("StoredBackupRecords", [Line(BackupRecord.Key, record.ToRow().Value), Line(BackupLedger.Key, ledger.ToRow().Value)]);
+        Require("StoredBackupRecords",
+        [
+            Line(BackupRecord.Key, record.ToRow().Value),
+            Line(BackupLedger.Key, ledger.ToRow().Value),
+            Line(BackupRecord.IncrementsKey, increments.ToRow().Value),
+        ]);
     }
 }

@@ -53,11 +53,11 @@ public sealed class BackupFormatTests
     {
         var cipher = new BackupCipher(new byte[32]);
         var manifest = Empty with { KeyId = cipher.KeyId };
-        var later = Encoding.UTF8.GetString(manifest.Encode(cipher)).Replace("\"format\": 1", "\"format\": 2", StringComparison.Ordinal);
+        var later = Encoding.UTF8.GetString(manifest.Encode(cipher)).Replace("\"format\": 1", "\"format\": 3", StringComparison.Ordinal);
 
         Assert.Matches("is altered", Refusal(manifest.Path, manifest.Encode(new BackupCipher([]))));
         Assert.Matches("is altered", Refusal(Manifest.PathOf(manifest.ClusterId, "1"), manifest.Encode(cipher)));
-        Assert.Matches("has format 2", Refusal(manifest.Path, Encoding.UTF8.GetBytes(later)));
+        Assert.Matches("has format 3", Refusal(manifest.Path, Encoding.UTF8.GetBytes(later)));
 
         string Refusal(string path, byte[] file) =>
             Assert.Throws<OperationFailedException>(() => Manifest.Decode(path, file, cipher)).Message;

@@ -214,7 +214,7 @@ public sealed class BackupStoryTests : BackupStory
         Assert.Equal(lost.Id, Cluster.Await(Restore()).Id);
         Cluster.ShouldRead("saved");
         Cluster.Wait(10);
-        ShouldFail(Restore(), "bucket has backups of 2 clusters: name one backup.*");
+        ShouldFail(Restore(), "bucket has backups of 2 clusters: name one with --cluster.*");
     }
 
     [Fact, Gate]

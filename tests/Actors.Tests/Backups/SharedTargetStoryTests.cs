@@ -144,7 +144,7 @@ public sealed class SharedTargetStoryTests : BackupStory
             Cluster.Await(Keys("stock").DeleteAsync(entry.Key.ToText()));
         Cluster.Await(BackUp());
 
-        ShouldFail(Restore(Stock), $"bucket has backups of 2 clusters: name one backup with --backup.*{staging.Id}.*");
+        ShouldFail(Restore(Stock), $"bucket has backups of 2 clusters: name one with --cluster.*{staging.Id}.*");
     }
 
     private BackupSummary Save(string value, BackupOptions? options = null)

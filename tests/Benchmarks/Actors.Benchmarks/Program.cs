@@ -54,6 +54,8 @@ internal static class Program
             NodesCommand(args),
             ClientsCommand(args),
             BackupCommand(args),
+            IncrementsCommand(args),
+            IncrementWritesCommand(args),
             RestoreCommand(args),
             StartCommand(args),
             PersistenceCommand(args),
@@ -384,6 +386,27 @@ internal static class Program
         var megabytes = Number("--megabytes", "Size of the keyspace", 2_000);
         return Run(new Command("backup", "Writes during the backup of 24 shards, and the size of a second backup") { megabytes }, args,
             (parsed, report, cancellation) => BackupRuns.UnderLoadAsync(parsed.GetRequiredValue(megabytes), report, cancellation));
+    }
+
+    private static Command IncrementsCommand(string[] args)
+    {
+        var events = Number("--events", "Size of the journal", 1_000_000, least: 10_000);
+        var rounds = Number("--rounds", "Restores of each kind", 3);
+        var to = new Option<string>("--to") { Description = "An s3:// address in place of a new folder", DefaultValueFactory = _ => "" };
+        var endpoint = new Option<string>("--endpoint") { Description = "The URL of the S3 server", DefaultValueFactory = _ => "" };
+        var command = new Command("increments", "The increments of a journal, and a restore through them") { events, rounds, to, endpoint };
+        return Run(command, args, (parsed, report, cancellation) =>
+        {
+            var order = new IncrementOrder(parsed.GetValue(events), parsed.GetValue(rounds), parsed.GetValue(to)!, parsed.GetValue(endpoint)!);
+            return new JournalIncrements(order, report, cancellation).RunAsync();
+        });
+    }
+
+    private static Command IncrementWritesCommand(string[] args)
+    {
+        var rounds = Number("--rounds", "Turns of each cluster", 4);
+        return Run(new Command("increment-writes", "Writes to 24 shards, with and without increments") { rounds }, args,
+            (parsed, report, cancellation) => BackupRuns.BesideIncrementsAsync(parsed.GetRequiredValue(rounds), report, cancellation));
     }
 
     private static Command RestoreCommand(string[] args)

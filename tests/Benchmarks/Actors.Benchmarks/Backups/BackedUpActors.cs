@@ -11,11 +11,13 @@ internal sealed class BackedUpActors : IDisposable
     private readonly int[] _ports = Site.FreePorts(2 * Site.Servers);
     private readonly string _folder;
     private readonly bool _isKeyspace;
+    private readonly string _settings;
     private readonly List<ServerProcess> _servers;
 
-    public BackedUpActors(Site site, bool isKeyspace)
+    /// <param name="settings">Further lines of the block <c>actors</c>.</param>
+    public BackedUpActors(Site site, bool isKeyspace, string settings = "")
     {
-        (_folder, _isKeyspace) = (site.NewFolder("backed-up"), isKeyspace);
+        (_folder, _isKeyspace, _settings) = (site.NewFolder("backed-up"), isKeyspace, settings);
         _servers = [.. Enumerable.Range(0, Site.Servers).Select(ServerOf)];
         _servers.ForEach(server => server.Start());
     }
@@ -65,6 +67,7 @@ internal sealed class BackedUpActors : IDisposable
               address = "127.0.0.1:{{_ports[server]}}", http.port = {{_ports[Site.Servers + server]}}
               seeds = ["127.0.0.1:{{_ports[0]}}"], initial-nodes = [n0, n1, n2]
               {{(_isKeyspace ? $"keyspaces.{ActorsLoadClient.Keyspace} {{ shards = 24, shard-key = 1 }}" : "groups.default { }")}}
+              {{_settings}}
             }
             akka.loglevel = WARNING
             """);

@@ -62,6 +62,38 @@ internal static class BackupRuns
         }
     }
 
+    /// <summary>Two clusters take turns. Each phase has several cuts, so increments cost more here than at one each minute.</summary>
+    public static async Task BesideIncrementsAsync(int rounds, Report report, CancellationToken cancellation)
+    {
+        var site = Site.Loopback(report.DataFolder);
+        using var plain = new BackedUpActors(site, isKeyspace: true);
+        await plain.AwaitAsync(Ready, cancellation);
+        using var saving = new BackedUpActors(site, isKeyspace: true, $$"""backup { to = "{{site.NewFolder("backups")}}", increment-every = 5 s }""");
+        await saving.AwaitAsync(Ready, cancellation);
+        await using ActorsLoadClient off = plain.Connect(), on = saving.Connect();
+        List<Writes> without = [], with = [];
+        foreach (var client in new[] { off, on })
+            await Warmup.RunAsync(null, async step => (await WriteAsync(client, Task.Delay(1000 * step, cancellation))).PerSecond);
+        for (var round = 0; round < rounds; round++)
+        {
+            without.Add(await WriteAsync(off, Task.Delay(Phase, cancellation)));
+            with.Add(await WriteAsync(on, Task.Delay(Phase, cancellation)));
+            await Task.Delay(Phase / 2, cancellation);      // the last increment must not slow the other cluster
+        }
+
+        Report.Table(
+            $"{Writers} writers in 24 shards", ["", "writes/s", "÷ without", "longest write"],
+            [RowOf("without increments", without), RowOf("an increment each 5 s", with)]);
+        report.Close(new { without, with });
+
+        string[] RowOf(string name, List<Writes> runs) =>
+        [
+            name, $"{Statistics.Median(runs.Select(run => run.PerSecond)):n0}",
+            Statistics.Ratio(runs.ConvertAll(run => run.PerSecond), without.ConvertAll(run => run.PerSecond)),
+            string.Join(", ", runs.Select(run => $"{run.LongestMs:n0}")) + " ms",
+        ];
+    }
+
     public static async Task RoundTripAsync(int megabytes, Report report, CancellationToken cancellation)
     {
         var site = Site.Loopback(report.DataFolder);

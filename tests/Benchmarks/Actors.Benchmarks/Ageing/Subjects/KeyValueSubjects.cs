@@ -63,6 +63,44 @@ internal sealed class BackupSubject : KeyValueSubject
     }
 }
 
+/// <summary>Each operation adds a key and deletes the oldest one. Increments, roll-ups, chains and their notes turn over beside it.</summary>
+internal sealed class IncrementSubject : KeyValueSubject
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    // A restore would compete with the schedule for its lock.
+    public override BackupSelection? Saved => null;
+
+    public override GroupId? SystemGroup => ReservedGroups.Root;
+
+    public override void AddTo(ReplicationOptions options)
+    {
+        base.AddTo(options);
+        options.Backup = options.Backup with { IncrementEvery = Interval, RollUpAfter = 2, Every = 5 * Interval, Keep = 5 * Interval };
+    }
+
+    /// <summary>The next point must have exactly the live keys.</summary>
+    public override async Task FinishAsync()
+    {
+        var (admin, now) = (System.GetClusterAdmin(), DateTimeOffset.UtcNow);
+        using var limit = new CancellationTokenSource(60 * Interval);
+        var (backups, keys) = (admin.Backups!, 0);
+        while (admin.BackupStatus.LastPointTime is not { } last || last < now + Interval)
+            await Task.Delay(Interval / 10, limit.Token);
+        var chain = await backups.ChooseAsync(new RestoreOptions(), limit.Token);
+        await new LayerReader(backups, StepMeter.Silent, limit.Token).ReadAsync(
+            chain.LayersOf(chain.Point.Parts.Single()), null, rows => Task.FromResult(keys += rows.Count));
+        Require(keys == Live + 1, $"point {chain.Point.Id} has {keys} keys, and the keyspace has {Live + 1}");
+    }
+
+    protected override async Task OperateAsync(long number)
+    {
+        (await Map.PutAsync($"{number}", Payload)).EnsureSuccess();
+        if (number >= Live)
+            (await Map.DeleteAsync($"{number - Live}")).EnsureSuccess();
+    }
+}
+
 /// <summary>Each operation is a new client, which writes once and vanishes without ending its session.</summary>
 internal sealed class SessionSubject : Subject
 {

@@ -25,6 +25,7 @@ internal abstract class Subject
         ["expiring-keys"] = () => new ExpiringKeySubject(),
         ["watches"] = () => new WatchSubject(),
         ["backups"] = () => new BackupSubject(),
+        ["increments"] = () => new IncrementSubject(),
         ["timers"] = () => new TimerSubject(),
         ["channels"] = () => new ChannelSubject(),
         ["effects"] = () => new EffectSubject(),

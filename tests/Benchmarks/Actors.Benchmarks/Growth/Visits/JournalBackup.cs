@@ -56,6 +56,24 @@ internal sealed class JournalBackup : ApplyContext, IStateSpace
         }
     }
 
+    public static ReadOnlyMemory<byte> CommandOf(OrderEvent[] events)
+    {
+        var command = new ByteWriter(32 << 10);
+        var record = new ByteWriter();
+        command.Byte((byte)JournalRequest.WriteMany);
+        foreach (var next in events)
+        {
+            record.Truncate(0);
+            new EventRecord(ContentOf(next), [next.Tag]).Write(record);
+            command.Text(next.Id);
+            command.Int64(next.Number);
+            command.Int32(1);
+            command.Block(record.Written);
+        }
+
+        return command.Memory;
+    }
+
     public override void Publish(byte[] key, byte[] payload)
     {
         // A backup has no history for watches.
@@ -100,20 +118,7 @@ internal sealed class JournalBackup : ApplyContext, IStateSpace
 
     private void Apply(OrderEvent[] events)
     {
-        var command = new ByteWriter(32 << 10);
-        var record = new ByteWriter();
-        command.Byte((byte)JournalRequest.WriteMany);
-        foreach (var next in events)
-        {
-            record.Truncate(0);
-            new EventRecord(ContentOf(next), [next.Tag]).Write(record);
-            command.Text(next.Id);
-            command.Int64(next.Number);
-            command.Int32(1);
-            command.Block(record.Written);
-        }
-
         _time = events[^1].Time;
-        _machine.Apply(command.Written, this, new ArrayBufferWriter<byte>());
+        _machine.Apply(CommandOf(events).Span, this, new ArrayBufferWriter<byte>());
     }
 }

@@ -21,12 +21,13 @@ internal sealed record OrderEvent(string Id, int Number, string Tag, DateTime Ti
         + $$"""{{random.Next(1, 10)}},"unitPriceCents":{{random.Next(20_000)}},"currency":"EUR"}""");
 
     /// <summary>The same history for each journal. Each id gets a first event, and all further ones go to random ids.</summary>
-    public static IEnumerable<OrderEvent> History(int ids)
+    /// <param name="later">So many events follow the usual ones.</param>
+    public static IEnumerable<OrderEvent> History(int ids, long later = 0)
     {
         var random = new Random(1);
         var highest = new int[ids];
         var time = new DateTime(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc);
-        for (var i = 0L; i < (long)ids * PerId; i++)
+        for (var i = 0L; i < ((long)ids * PerId) + later; i++)
         {
             var order = i < ids ? (int)i : random.Next(ids);
             var id = IdOf(order);

@@ -43,7 +43,7 @@ internal sealed class JournalIncrements(IncrementOrder order, Report report, Can
         await WithNodeAsync(folder, schedule, async system => saved = await ChangeAsync(system, events));
         Directory.Delete(folder, recursive: true);
         Report.Table(
-            $"A journal of {order.Events:n0} events in {_target.To.Split(':')[0]}, after 0.5 % more events",
+            $"A journal of {order.Events:n0} events, after 0.5 % more events",
             ["", "read, MB", "uploaded, MB", "share"],
             [RowOf("full backup", saved.First.Bytes, saved.First.UploadedBytes), RowOf("increments", saved.Read, saved.Uploaded)]);
 

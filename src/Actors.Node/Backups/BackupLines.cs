@@ -33,7 +33,8 @@ internal static class BackupLines
     public static IEnumerable<string> Table(IReadOnlyList<BackupSpan>? spans) => spans is not [_, ..] ? [] : TextTable.Lines(
     [
         ["cluster", "restore --time from", "to", "points"],
-        .. spans.Select(string[] (span) => [span.ClusterId, PointTime.Text(span.From), PointTime.Text(span.To), TextTable.Number(span.Points)]),
+        .. spans.Select(
+            string[] (span) => [span.ClusterId, PointTime.Text(span.From), PointTime.Text(span.To), TextTable.Number(span.Points)]),
     ]).Prepend("");
 
     /// <summary>The lines of <c>actors status</c>. A cluster that knows nothing of backups has none.</summary>

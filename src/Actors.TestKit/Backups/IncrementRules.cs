@@ -64,12 +64,11 @@ internal sealed class IncrementRules
         var fresh = new List<Manifest>();
         for (var id = Record.LastGoodId; _seen.TryGetValue(id, out var point) && _recorded.Add(id); id = point.Increment!.Previous)
             fresh.Add(point);
-        foreach (var point in Kept)
-        {
-            RequireFiles(point);
-            if (fresh.Contains(point))
-                Compare(point);
-        }
+        var kept = Kept.ToList();
+        kept.ForEach(RequireFiles);
+
+        // After the clocks have jumped back, a new point is not among the kept ones.
+        fresh.FindAll(point => kept.Contains(point) || point.Increment!.Base == BackupRecord.In(_cluster.Root).Base).ForEach(Compare);
     }
 
     private static string Text((SavedPart Part, byte[] Key, byte[] Value) row) =>

@@ -19,7 +19,7 @@ internal sealed class BackupChoice(BackupRepository repository, RestoreOptions o
         {
             if (!await IsWantedAsync(cluster).ConfigureAwait(false))
                 continue;
-            if (await NewestAsync([.. cluster.Where(IsInTime)], Fits).ConfigureAwait(false) is { } manifest)
+            if (await NewestAsync(cluster.Where(IsInTime), Fits).ConfigureAwait(false) is { } manifest)
                 newest.Add(manifest);
             else if (await FirstAsync(Sparse(cluster.Where(point => !IsInTime(point))), Fits).ConfigureAwait(false) is { } first)
                 tooLate.Add(first);
@@ -32,7 +32,7 @@ internal sealed class BackupChoice(BackupRepository repository, RestoreOptions o
             if (!await IsEmptySuccessorAsync(other, [.. clusters[other.ClusterId]], chosen).ConfigureAwait(false))
             {
                 throw Refused($"{repository.Name} has backups of {newest.Count} clusters: name one with --cluster or "
-                    + $"actors.restore-cluster; they are {string.Join(", ", newest.Select(Describe))}");
+                    + $"actors.restore-cluster, by its id; they are {string.Join(", ", newest.Select(Describe))}");
             }
         }
 
@@ -68,7 +68,7 @@ internal sealed class BackupChoice(BackupRepository repository, RestoreOptions o
         var subject = options.Cluster is null ? $"{Selection}" : $"{Selection} of cluster '{options.Cluster}'";
         return tooLate.MinBy(each => each.Time) is { } first
             ? $"{repository.Name} has no backup of {subject} at or before {options.Time:u}: "
-                + $"name a time from {PointTime.Text(first.Time)} on"
+                + $"name a later time, such as {PointTime.Text(first.Time)}"
             : $"{repository.Name} has no backup of {subject}: see 'actors backups list'";
     }
 
@@ -105,8 +105,8 @@ internal sealed class BackupChoice(BackupRepository repository, RestoreOptions o
         {
             if (await PreviousOfAsync(next).ConfigureAwait(false) is { } previous && !points.Exists(point => point.Id == previous))
             {
-                throw Refused($"the manifest {next.Chain!.PointOf(previous).Path} is missing: name a later time, "
-                    + $"or the earlier point {chosen.Id} with --backup or actors.restore-backup");
+                throw Refused($"the manifest {next.Chain!.PointOf(previous).Path} is missing: see 'actors backups check', "
+                    + $"or name the earlier point {chosen.Id} with --backup or actors.restore-backup");
             }
         }
     }
@@ -127,28 +127,19 @@ internal sealed class BackupChoice(BackupRepository repository, RestoreOptions o
     private Task<Manifest?> NewestFullAsync(IEnumerable<StoredPoint> points) =>
         FirstAsync(points.Where(point => point.Chain is null).Reverse(), _ => true);
 
-    private async Task<Manifest?> NewestAsync(List<StoredPoint> points, Func<Manifest, bool> isWanted)
-    {
-        if (await FirstAsync(Sparse(points).Reverse(), isWanted).ConfigureAwait(false) is not { } found)
-            return null;
+    private Task<Manifest?> NewestAsync(IEnumerable<StoredPoint> points, Func<Manifest, bool> isWanted) =>
+        FirstAsync(Sparse(points).Reverse(), isWanted);
 
-        // The part may have been deleted in the middle of a later chain.
-        var later = points.FindAll(point => point.Chain is not null && string.CompareOrdinal(point.Id, found.Id) > 0);
-        while (later.Count > 0)
-        {
-            var middle = later.Count / 2;
-            var newer = await FirstAsync([later[middle]], isWanted).ConfigureAwait(false);
-            (found, later) = newer is null ? (found, later[..middle]) : (newer, later[(middle + 1)..]);
-        }
-
-        return found;
-    }
-
+    /// <summary>In place of an increment that is not wanted, it takes the last one before a deletion that is.</summary>
     private async Task<Manifest?> FirstAsync(IEnumerable<StoredPoint> points, Func<Manifest, bool> isWanted)
     {
         foreach (var point in points)
         {
-            if (await repository.ReadAsync(point, cancellation).ConfigureAwait(false) is { } manifest && isWanted(manifest))
+            var manifest = await repository.ReadAsync(point, cancellation).ConfigureAwait(false);
+            var earlier = new Stack<string>(manifest?.Increment?.BeforeDeletions ?? []);
+            while (manifest is not null && !isWanted(manifest) && earlier.TryPop(out var id))
+                manifest = await repository.ReadAsync(point.Chain!.PointOf(id), cancellation).ConfigureAwait(false);
+            if (manifest is not null && isWanted(manifest))
                 return manifest;
         }
 

@@ -61,7 +61,9 @@ public sealed class BackupRepository
     public async Task<IReadOnlyList<BackupSummary>> ListAsync(CancellationToken cancellation = default) =>
         await new BackupSurvey(WithPresentKeys(), cancellation).ListAsync().ConfigureAwait(false);
 
-    /// <summary>The times that increments cover, for each cluster. It reads no manifest, and leaves out what a check has found bad.</summary>
+    /// <summary>
+    /// The times that increments cover, for each cluster. It reads no manifest, and leaves out what a check has found bad.
+    /// </summary>
     public Task<IReadOnlyList<BackupSpan>> ListSpansAsync(CancellationToken cancellation = default) =>
         new BackupSurvey(this, cancellation).SpansAsync();
 

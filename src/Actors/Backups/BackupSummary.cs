@@ -49,9 +49,8 @@ public sealed record BackupSummary(string Id, string ClusterId, DateTimeOffset T
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>The words with which each restore says where its data is from.</summary>
-    internal static string SourceOf(string clusterName, string clusterId, DateTimeOffset time) => clusterName is ""
-        ? $"of cluster {clusterId}, as of {PointTime.Text(time)}"
-        : $"of cluster '{clusterName}' ({clusterId}), as of {PointTime.Text(time)}";
+    internal static string SourceOf(string clusterName, string clusterId, DateTimeOffset time) =>
+        clusterName is "" ? $"of cluster {clusterId}, as of {time:u}" : $"of cluster '{clusterName}' ({clusterId}), as of {time:u}";
 }
 
 /// <summary>How far a step has come.</summary>
@@ -76,7 +75,7 @@ public sealed record BackupStatus
     /// <summary><c>actors.backup.increment-every</c> of this node; null without increments.</summary>
     public TimeSpan? IncrementEvery { get; init; }
 
-    /// <summary>The time of the oldest backup with increments that the target still has; null without one.</summary>
+    /// <summary>The time from which the target has increments, without known damage; null without any.</summary>
     public DateTimeOffset? FirstPointTime { get; init; }
 
     /// <summary>The time of the newest increment or good backup. A disaster loses the writes after it.</summary>

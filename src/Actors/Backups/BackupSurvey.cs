@@ -29,16 +29,20 @@ internal sealed class BackupSurvey(BackupRepository repository, CancellationToke
     public async Task<IReadOnlyList<BackupSpan>> SpansAsync()
     {
         await FindAsync().ConfigureAwait(false);
-        var good = new List<StoredPoint>();
-        foreach (var full in Fulls.Where(full => _chains.Contains(ChainOf(full))))
+        List<StoredPoint> good = [], bad = [];
+        foreach (var chain in _chains.Select(points => points.Key).OfType<ChainFolder>())
         {
-            var firstBad = await ChainOf(full).DamagedFromAsync(repository.Target, cancellation).ConfigureAwait(false);
-            var points = _chains[ChainOf(full)].Prepend(full);
+            var hasBase = Fulls.Contains(chain.PointOf(chain.Base));
+            var firstBad = hasBase ? await chain.DamagedFromAsync(repository.Target, cancellation).ConfigureAwait(false) : chain.Base;
+            var points = _chains[chain].Prepend(chain.PointOf(chain.Base)).Where(point => !repository.IsOfTwin(point.Cluster, point.Id));
             good.AddRange(firstBad is null ? points : points.Where(point => string.CompareOrdinal(point.Id, firstBad) < 0));
+            if (firstBad is not null)
+                bad.Add(chain.PointOf(firstBad));
         }
 
-        var own = good.Where(point => !repository.IsOfTwin(point.Cluster, point.Id));
-        return [.. own.GroupBy(point => point.Cluster, point => point.Time).SelectMany(times => BackupSpan.Of(times.Key, times))];
+        var badTimes = bad.ToLookup(point => point.Cluster, point => point.Time);
+        var clusters = good.GroupBy(point => point.Cluster, point => point.Time);
+        return [.. clusters.SelectMany(times => BackupSpan.Of(times.Key, times, [.. badTimes[times.Key]]))];
     }
 
     /// <param name="id">Null for all.</param>

@@ -96,7 +96,9 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Retired { get; init; }
 
-    /// <summary>The id of its cut. Null unless the replicas have noted their changes from there on, so that increments can follow.</summary>
+    /// <summary>
+    /// The id of its cut. Null unless the replicas have noted their changes from there on, so that increments can follow.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UInt128? Cut { get; init; }
 
@@ -171,7 +173,8 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
         {
             var signed = JsonSerializer.Deserialize<Signed>(file, Json) ?? throw new JsonException();
             if (signed.Format is not (FullFormat or IncrementFormat))
-                throw Refused($"{path} has format {signed.Format}, and this program reads up to format {IncrementFormat}: use a later version");
+                throw Refused(
+                    $"{path} has format {signed.Format}, and this program reads up to format {IncrementFormat}: use a later version");
             var content = JsonMarshal.GetRawUtf8Value(signed.Backup);
             var plain = new BackupCipher([]);
             if (plain.SignatureOf(content) == signed.Checksum && signed.Backup.Deserialize<Manifest>(Json) is { } read
@@ -196,7 +199,8 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
 
     public IEnumerable<SavedPart> PartsOf(BackupSelection wanted) => Parts.Where(wanted.Includes);
 
-    public SavedPart? PartLike(SavedPart other) => Parts.FirstOrDefault(part => part.Name == other.Name && part.IsKeyspace == other.IsKeyspace);
+    public SavedPart? PartLike(SavedPart other) =>
+        Parts.FirstOrDefault(part => part.Name == other.Name && part.IsKeyspace == other.IsKeyspace);
 
     public byte[] Encode(BackupCipher cipher)
     {

@@ -10,7 +10,8 @@ internal static class PointTime
 
     private const string IdFormat = "yyyyMMdd-HHmmss-fff";
 
-    private const string Form = @"^(?<date>[0-9]{4}-[0-9]{2}-[0-9]{2})[T ](?<hour>[0-9]{1,2})(?<rest>:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,9})?)?) ?"
+    private const string Form =
+        @"^(?<date>[0-9]{4}-[0-9]{2}-[0-9]{2})[T ](?<hour>[0-9]{1,2})(?<rest>:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,9})?)?) ?"
         + "(Z|UTC|GMT|(?<sign>[+-])(?<hours>[0-9]{2})(:?(?<minutes>[0-9]{2}))?)$";
 
     /// <summary>Null unless the text has a date, a time and a zone.</summary>

@@ -8,7 +8,9 @@ namespace Actors.Backups;
 /// <summary>Finds what one cluster may remove from its own folder. No backup of that cluster may run meanwhile.</summary>
 internal static class Retention
 {
-    /// <summary>The paths of its own manifests, drafts and increments that are too old, and of the chunks that no other one names.</summary>
+    /// <summary>
+    /// The paths of its own manifests, drafts and increments that are too old, and of the chunks that no other one names.
+    /// </summary>
     /// <param name="last">The last good backup. It stays, and so does the last one of each <see cref="Manifest.Retired"/> name.</param>
     /// <param name="ownGeneration">The folder that gets the cluster's new chunks.</param>
     /// <param name="bases">The ids of the backups that may still get increments.</param>
@@ -31,12 +33,12 @@ internal static class Retention
                 var manifest = Manifest.Decode(path, file, repository.Ciphers);
                 if (path == manifest.Path && !ofTwin.Contains(id))
                     NoteRetired(manifest);
-                if (last.Time - manifest.Time > keep && !ofTwin.Contains(id) && !chains.Needs(manifest))
+                if (last.Time - manifest.Time > keep && MayGo(id, mayHaveIncrements: manifest.Cut is not null))
                     expired.Add(path);
                 else
                     used.UnionWith(PathsOf(manifest));
             }
-            catch (OperationFailedException) when (Manifest.IsOlder(id, keep, last.Time) && !ofTwin.Contains(id))
+            catch (OperationFailedException) when (Manifest.IsOlder(id, keep, last.Time) && MayGo(id, mayHaveIncrements: true))
             {
                 expired.Add(path);
             }
@@ -61,6 +63,8 @@ internal static class Retention
         }
 
         return (expired, unused);
+
+        bool MayGo(string id, bool mayHaveIncrements) => !ofTwin.Contains(id) && !(chains.Kept?.Contains(id) ?? mayHaveIncrements);
 
         void NoteRetired(Manifest manifest)
         {

@@ -157,7 +157,7 @@ public sealed class BackupCommandsTests(ITestOutputHelper output) : IDisposable
         Assert.Matches(@"(?m)^actors_backup_point_age_seconds\{.*\} \d", await GetAsync(node, "/metrics"));
         string[] restore = ["restore", "--group", "default", "--as", "copy", "--from", Target, "--cluster", "shop", "--time"];
         await node.CommandAsync([.. restore, "2027-01-31 14:06"]).FailsInOneLineAsync(2, "a time and a zone");
-        await node.CommandAsync([.. restore, "2020-01-31 14:06Z"]).FailsInOneLineAsync(1, "name a time from ");
+        await node.CommandAsync([.. restore, "2020-01-31 14:06Z"]).FailsInOneLineAsync(1, "name a later time, such as ");
         await node.CommandAsync([.. restore, $"{time:O}"]).SucceedsAsync("restored 20 keys");
         await RequireValuesAsync(node, "/v1/groups/copy");
     });

@@ -80,7 +80,8 @@ public sealed class RestoredShopTests(ITestOutputHelper output) : IDisposable
         async Task NextPointAsync()
         {
             var now = DateTimeOffset.UtcNow;
-            await RealCluster.UntilAsync("an increment", async () => (await backups.ListSpansAsync()).FirstOrDefault(span => span.To > now));
+            await RealCluster.UntilAsync(
+                "an increment", async () => (await backups.ListSpansAsync()).FirstOrDefault(span => span.To > now));
         }
 
         static Task<string[]> CartsAsync(HttpNode[] nodes) =>

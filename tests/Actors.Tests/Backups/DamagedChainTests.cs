@@ -51,7 +51,23 @@ public sealed class DamagedChainTests : IncrementStory
         var next = NextPoint();
         Cluster.Wait(330);
         Assert.Equal(next.Increment!.Base, BackupRecord.In(Cluster.Root).Base);
+        var spans = Cluster.Await(Bucket.Direct.ListSpansAsync());
+        Assert.DoesNotContain(spans, span => span.From <= bad.Time && bad.Time <= span.To);
+        Assert.Equal(spans[^1].From, Cluster["n1"].Admin.BackupStatus.FirstPointTime);
         Assert.Equal(8, Bucket.EntriesOf(next.Id).Count);
+    }
+
+    [Fact]
+    public void An_old_backup_that_cannot_be_read_for_a_moment_stays_for_its_increments()
+    {
+        BeginWithIncrements(settings: Alone);
+        var point = Save("kept");
+        var full = point.Chain!.PointOf(point.Increment!.Base);
+        Bucket.OnRequest = (verb, path) => verb is "read" && path == full.Path ? throw new IOException("away") : TimeSpan.Zero;
+
+        Cluster.Await(Cluster["n1"].Admin.BackupAsync(Cluster["n1"].Admin.Backups!, new() { Keep = 2 * Interval }));
+
+        Assert.Equal(8, Bucket.EntriesOf(point.Id).Count);
     }
 
     [Fact, Gate]

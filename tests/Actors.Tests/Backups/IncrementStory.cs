@@ -31,7 +31,11 @@ public abstract class IncrementStory : BackupStory
         increment.Parts.Single(each => each.Name == part).Replaced is not null;
 
     private protected void BeginWithIncrements(Func<BackupPlan, BackupPlan>? change = null, SimSettings? settings = null) =>
-        Begin(settings ?? Small, to => (change ?? (same => same))(new() { To = to, Every = TimeSpan.FromDays(1), IncrementEvery = Interval }));
+        Begin(settings ?? Small, to =>
+        {
+            var plan = new BackupPlan { To = to, Every = TimeSpan.FromDays(1), IncrementEvery = Interval };
+            return change?.Invoke(plan) ?? plan;
+        });
 
     /// <summary>Returns an increment that has begun after the call.</summary>
     private protected Manifest NextPoint()

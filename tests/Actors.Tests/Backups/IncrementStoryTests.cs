@@ -1,6 +1,5 @@
 using System.Text;
 using Actors.Backups;
-using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
@@ -196,6 +195,7 @@ public sealed class IncrementStoryTests : IncrementStory
     private static string NotesOf(SimMember member)
     {
         var keys = new GroupKeys(Stock).Notes;
-        return string.Concat(member.Machine.Disk.Scan(Table.State, keys.Of([]), keys.End).Select(row => Encoding.Latin1.GetString(row.Value)));
+        return string.Concat(
+            member.Machine.Disk.Scan(Table.State, keys.Of([]), keys.End).Select(row => Encoding.Latin1.GetString(row.Value)));
     }
 }

@@ -46,7 +46,7 @@ public sealed class PointTimeTests
     {
         var runs = lengths.Select((count, day) => Enumerable.Range(0, count + 2).Select(minute => Start.AddDays(day).AddMinutes(minute)));
 
-        var spans = BackupSpan.Of("cluster", runs.SelectMany(run => run).Reverse());
+        var spans = BackupSpan.Of("cluster", runs.SelectMany(run => run).Reverse(), bad: []);
 
         Assert.Equal(runs.Select(run => new BackupSpan("cluster", run.First(), run.Last(), run.Count())), spans);
     });

@@ -1,5 +1,6 @@
 using Actors.Backups;
 using Actors.Clustering;
+using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
@@ -44,6 +45,31 @@ public sealed class RestoreToTimeTests : IncrementStory
     }
 
     [Fact]
+    public void A_point_that_is_much_older_than_the_time_gets_a_warning()
+    {
+        BeginWithIncrements();
+        var last = Save("last");
+
+        var restored = RestoreInNewCluster(new() { Time = last.Time.AddHours(2) });
+
+        Assert.Matches("^the last point before .* is 120 minutes older: ", Assert.Single(restored.Warnings));
+    }
+
+    [Fact]
+    public void A_clock_that_jumps_during_a_cut_dates_no_backup()
+    {
+        Begin(Small);
+        var hasJumped = false;
+        Cluster.Simulation.Network.Arrived += (_, _, message) =>
+        {
+            if (!hasJumped && (hasJumped = message is Requests { Items: [{ Kind: RequestKind.Operation }, ..] }))
+                Cluster["n1"].Machine.Clock.WallOffset += TimeSpan.FromDays(400);
+        };
+
+        ShouldFail(BackUp(), "the clock of n1 has jumped during the cut: back up again");
+    }
+
+    [Fact]
     public void A_time_before_the_first_point_is_refused_with_a_time_that_works()
     {
         BeginWithIncrements();
@@ -52,7 +78,7 @@ public sealed class RestoreToTimeTests : IncrementStory
 
         ShouldFail(
             Restore(new() { Time = first.Time.AddMilliseconds(-1) }),
-            $"bucket has no backup of everything at or before .*: name a time from {PointTime.Text(first.Time)} on");
+            $"bucket has no backup of everything at or before .*: name a later time, such as {PointTime.Text(first.Time)}");
 
         Assert.Equal(first.Id, Cluster.Await(Restore(new() { Time = PointTime.Parse(PointTime.Text(first.Time)) })).Id);
     }
@@ -103,7 +129,7 @@ public sealed class RestoreToTimeTests : IncrementStory
         var creations = Cluster["n1"].Node.Catalog!.Creations;
         Cluster.Await(creations.CreateAsync(Definition.Named("brief", isKeyspace: true)));
         Put("brief", "k1", "first");
-        Cluster.Await(Cluster["n1"].Admin.BackupAsync(Cluster["n1"].Admin.Backups!, new()));
+        NextPoint();
         Put("brief", "k1", "last");
         NextPoint();
         Cluster.Await(Cluster["n1"].Node.Catalog!.Deletions.DeleteAsync(new DeletionPlan("brief", IsKeyspace: true)));

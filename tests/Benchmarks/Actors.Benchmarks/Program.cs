@@ -397,7 +397,8 @@ internal static class Program
         var command = new Command("increments", "The increments of a journal, and a restore through them") { events, rounds, to, endpoint };
         return Run(command, args, (parsed, report, cancellation) =>
         {
-            var order = new IncrementOrder(parsed.GetValue(events), parsed.GetValue(rounds), parsed.GetValue(to)!, parsed.GetValue(endpoint)!);
+            var order =
+                new IncrementOrder(parsed.GetValue(events), parsed.GetValue(rounds), parsed.GetValue(to)!, parsed.GetValue(endpoint)!);
             return new JournalIncrements(order, report, cancellation).RunAsync();
         });
     }

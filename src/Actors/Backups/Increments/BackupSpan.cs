@@ -7,21 +7,26 @@ namespace Actors.Backups;
 /// <param name="Points">The number of full backups and increments.</param>
 public sealed record BackupSpan(string ClusterId, DateTimeOffset From, DateTimeOffset To, int Points)
 {
-    /// <summary>A failover or a large increment may delay a point so long.</summary>
-    private static readonly TimeSpan LeastGap = TimeSpan.FromMinutes(5);
+    /// <summary>A gap is at least so many usual pauses.</summary>
+    private const int PausesOfGap = 5;
 
-    /// <summary>A span ends at a pause of <see cref="LeastGap"/> and of three usual ones.</summary>
-    internal static IEnumerable<BackupSpan> Of(string cluster, IEnumerable<DateTimeOffset> points)
+    /// <summary>The failure of a node may delay a point so long.</summary>
+    private static readonly TimeSpan LeastGap = TimeSpan.FromSeconds(30);
+
+    /// <summary>A span ends at a gap, and before the time of a bad point.</summary>
+    internal static IEnumerable<BackupSpan> Of(string cluster, IEnumerable<DateTimeOffset> points, IReadOnlyList<DateTimeOffset> bad)
     {
         var times = points.Order().ToList();
         var pauses = times.Zip(times.Skip(1), (earlier, later) => later - earlier).ToList();
         var usual = pauses.Order().ElementAtOrDefault((pauses.Count - 1) / 2);
         for (var (first, last) = (0, 0); last < times.Count; last++)
         {
-            if (last < pauses.Count && (pauses[last] < LeastGap || pauses[last] < 3 * usual))
+            if (last < pauses.Count && !IsGap(pauses[last]) && !bad.Any(time => time > times[last] && time < times[last + 1]))
                 continue;
             yield return new BackupSpan(cluster, times[first], times[last], last - first + 1);
             first = last + 1;
         }
+
+        bool IsGap(TimeSpan pause) => pause >= LeastGap && pause >= PausesOfGap * usual;
     }
 }

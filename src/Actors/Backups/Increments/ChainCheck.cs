@@ -65,7 +65,8 @@ internal sealed class ChainCheck(BackupRepository repository, ChainFolder chain,
         return (null, "");
     }
 
-    private void NoteGood(Manifest manifest) => (_good[manifest.Id], _lastGood) = (manifest with { Parts = [] }, chain.PointOf(manifest.Id));
+    private void NoteGood(Manifest manifest) =>
+        (_good[manifest.Id], _lastGood) = (manifest with { Parts = [] }, chain.PointOf(manifest.Id));
 
     private async Task<(StoredPoint Point, Manifest? Manifest, string Damage)> ReadAsync(StoredPoint point)
     {

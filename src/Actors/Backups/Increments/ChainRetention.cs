@@ -37,7 +37,4 @@ internal sealed record ChainRetention(List<string> Expired, HashSet<string>? Kep
 
         bool IsExpired(string id) => Manifest.IsOlder(id, keep, last.Time) && !repository.IsOfTwin(cluster, id);
     }
-
-    /// <summary>True for a full backup that a point may need.</summary>
-    public bool Needs(Manifest full) => Kept?.Contains(full.Id) ?? full.Cut is not null;
 }

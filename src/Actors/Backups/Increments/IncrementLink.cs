@@ -13,6 +13,9 @@ internal sealed record IncrementLink(string Base, PointLink Parent, string Previ
     /// <summary>The parent of the next roll-up; null when that is this point.</summary>
     public PointLink? Anchor { get; init; }
 
+    /// <summary>The ids of the chain's points after which a group or keyspace was gone. A search for it reads only these.</summary>
+    public IReadOnlyList<string> BeforeDeletions { get; init; } = [];
+
     /// <summary>The number of increments after the anchor, with this one.</summary>
     public int SinceAnchor { get; init; }
 }

@@ -124,7 +124,8 @@ internal sealed class BackupRun(
         record = record with { LastGoodId = manifest.Id, LastGoodTime = manifest.Time };
         if (!IsInOwnTarget)
             return record;
-        var first = record.Base is "" ? manifest.Time : record.FirstPointTime;
+        var isBroken = record.Base is "" || Increments is { NeedsBase: true, Failure: not "" };
+        var first = isBroken ? manifest.Time : record.FirstPointTime;
         return manifest.Cut is null ? record with { Base = "" } : record with { Base = manifest.Id, FirstPointTime = first };
     }
 
@@ -164,13 +165,15 @@ internal sealed class BackupRun(
     {
         var chains = await ChainFolder.ListAsync(repository.Target, cluster, Stop).ConfigureAwait(false);
         var first = chains.Select(chain => chain.Base).Append(presentBase).Min(PointTime.OfId);
-        await held.ChangeAsync(record => record with { FirstPointTime = first }).ConfigureAwait(false);
+        await held.ChangeAsync(
+            record => first > record.FirstPointTime ? record with { FirstPointTime = first } : record).ConfigureAwait(false);
     }
 
     private async Task DeleteAsync(List<string> paths)
     {
         // A target may remove the empty folders of a chain with its mark, so the marks come last.
-        foreach (var some in paths.GroupBy(ChainFolder.IsDamageMark).OrderBy(kind => kind.Key).SelectMany(kind => kind.Chunk(MostDeletions)))
+        var byKind = paths.ToLookup(ChainFolder.IsDamageMark);
+        foreach (var some in byKind[false].Chunk(MostDeletions).Concat(byKind[true].Chunk(MostDeletions)))
             await Task.WhenAll(some.Select(path => repository.Target.DeleteAsync(path, Stop))).ConfigureAwait(false);
     }
 }

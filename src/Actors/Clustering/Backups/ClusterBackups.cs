@@ -87,7 +87,8 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
         Require(!options.Replace || options.Selection.Scope is BackupScope.Keyspace, "only a keyspace can be replaced: select one");
         var namesPoint = options.Backup is not null || options.Time is not null;
         Require(!options.Replace || namesPoint, "the newest backup may have the damage too: name the one that replaces, or a time");
-        Require(options.Backup is null || options is { Time: null, Cluster: null }, "a backup's id needs no time or cluster: give one of them");
+        Require(
+            options.Backup is null || options is { Time: null, Cluster: null }, "a backup's id needs no time or cluster: give one of them");
         if (options.MappingMistake() is { } mistake)
             throw GroupOperator.Misuse(mistake);
         if (options.As is not null)
@@ -158,8 +159,8 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
     private void Repeat(string key, string what, Func<BackupRecord, bool> isDue, Func<BackupLock, Jobs, Task> work)
     {
         var lockName = key is BackupRecord.Key ? "a backup" : "an increment";
-        self.Jobs.Repeat(
-            $"make {what}", Pause, stop => isDue(BackupRecord.In(Copy, key)) ? LockedAsync(lockName, RunAsync, stop, key) : Task.CompletedTask);
+        self.Jobs.Repeat($"make {what}", Pause, stop =>
+            isDue(BackupRecord.In(Copy, key)) ? LockedAsync(lockName, RunAsync, stop, key) : Task.CompletedTask);
 
         async Task<bool> RunAsync(BackupLock held, Jobs jobs)
         {

@@ -12,6 +12,8 @@ internal sealed class CutSaver(IGroupHost self, ClusterMetadata metadata, NodePa
     /// <summary>A slow target saves up no more time for a later burst.</summary>
     private static readonly TimeSpan LongestBurst = TimeSpan.FromMilliseconds(100);
 
+    private static readonly TimeSpan LongestClockStep = TimeSpan.FromSeconds(1);
+
     private readonly BackupClients _clients = new(metadata.Local, parts);
     private readonly Jobs _keeping = jobs.Part();
     private CutReader? _reader;
@@ -34,8 +36,13 @@ internal sealed class CutSaver(IGroupHost self, ClusterMetadata metadata, NodePa
     /// <param name="earlierPoints">The cut is dated after these times.</param>
     public async Task CutAsync(CutOrder order, params DateTimeOffset[] earlierPoints)
     {
+        var (began, start) = (self.Time.GetUtcNow(), self.Time.GetTimestamp());
         var skew = await ClusterClock.SkewAsync(self, Stop).ConfigureAwait(false);
         var cut = await CutterOf(order).CutAsync(Stop).ConfigureAwait(false);
+
+        // The skew would not fit the time of the cut. A date far ahead would expire all other backups.
+        if ((self.Time.GetUtcNow() - began - self.Time.GetElapsedTime(start)).Duration() > LongestClockStep)
+            throw new OperationFailedException(Outcome.Unavailable, $"the clock of {self.Id} has jumped during the cut: back up again");
         if (skew.Duration() > ClusterClock.Tolerance)
             Warnings.Add($"the clock of {self.Id} says {cut.Time:u}, and the other nodes say {cut.Time - skew:u}: correct it");
         Warnings.AddRange(cut.Retired.Select(name => $"'{name}' is not saved, because the program lacks it: see 'actors status'"));

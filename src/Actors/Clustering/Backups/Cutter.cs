@@ -146,7 +146,8 @@ internal sealed class Cutter(ILocalGroups self, ClusterMetadata metadata, Backup
 
     private Task<Step> ReleaseAsync(Step hold, UInt128 id, NoteOrder? notes)
     {
-        var takesNotes = hold.Reply.Outcome is Outcome.Ok && StateFacts.Of(hold.Reply) is { SavesKeys: true, Level: >= GroupLevel.Increments };
+        var facts = hold.Reply.Outcome is Outcome.Ok ? StateFacts.Of(hold.Reply) : null;
+        var takesNotes = facts is { SavesKeys: true, Level: >= GroupLevel.Increments };
         return SubmitAsync(hold.Group, Operation.Release(id, hold.Reply.Index, takesNotes ? notes : null));
     }
 

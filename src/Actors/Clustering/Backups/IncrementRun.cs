@@ -47,10 +47,7 @@ internal sealed class IncrementRun(
             await WriteAsync(witness, whole).ConfigureAwait(false);
         }
 
-        // The next roll-up would lack the same notes, unless it begins here.
-        var isAnchor = previous.Increment is null || parent.Id != previous.Id || saver.LacksNotes;
-        if (!isAnchor)
-            saved = saved with { Increment = link with { Anchor = AnchorOf(previous), SinceAnchor = previous.Increment!.SinceAnchor + 1 } };
+        saved = saved with { Increment = CompleteLink(saved, previous, saver.LacksNotes) };
 
         // The record comes before the manifest. Otherwise a crash would leave a point that looks like a twin's.
         await held.ChangeAsync(same => same, ledger.With(serial).ToRow(BackupLedger.IncrementsKey)).ConfigureAwait(false);
@@ -65,9 +62,21 @@ internal sealed class IncrementRun(
 
     private static PointLink AnchorOf(Manifest point) => point.Increment?.Anchor ?? LinkTo(point);
 
+    private static IncrementLink CompleteLink(Manifest saved, Manifest previous, bool lacksNotes)
+    {
+        var deletions = previous.Increment?.BeforeDeletions ?? [];
+        var lacksPart = previous.Parts.Any(part => saved.PartLike(part) is null);
+        var link = saved.Increment! with { BeforeDeletions = lacksPart ? [.. deletions, previous.Id] : deletions };
+
+        // After a lack of notes, a roll-up from an earlier anchor would lack them too.
+        var isAnchor = previous.Increment is null || link.Parent.Id != previous.Id || lacksNotes;
+        return isAnchor ? link : link with { Anchor = AnchorOf(previous), SinceAnchor = previous.Increment!.SinceAnchor + 1 };
+    }
+
     private static OperationFailedException Waiting(string why) => new(Outcome.Unavailable, why);
 
-    private Task WriteAsync(BackupRepository to, Manifest manifest) => to.Target.WriteAsync(manifest.Path, manifest.Encode(to.Cipher), Stop);
+    private Task WriteAsync(BackupRepository to, Manifest manifest) =>
+        to.Target.WriteAsync(manifest.Path, manifest.Encode(to.Cipher), Stop);
 
     /// <summary>The last point of the chain, and the one on which the new increment builds. They differ for a roll-up.</summary>
     private async Task<(Manifest Previous, Manifest Parent)> FindParentAsync(CutSaver saver)
@@ -94,8 +103,10 @@ internal sealed class IncrementRun(
         }
     }
 
-    private async Task<Manifest> ReadAsync(string id) => Checked(
-        await repository.ReadAsync(_chain.PointOf(id), Stop).ConfigureAwait(false) ?? throw GroupOperator.Refused($"point {id} is missing"));
+    private async Task<Manifest> ReadAsync(string id) =>
+        await repository.ReadAsync(_chain.PointOf(id), Stop).ConfigureAwait(false) is { } point
+            ? Checked(point)
+            : throw GroupOperator.Refused($"point {id} is missing");
 
     private Manifest Checked(Manifest point) =>
         point.KeyId == repository.Cipher.KeyId ? point : throw GroupOperator.Refused($"point {point.Id} has another key");

@@ -11,6 +11,8 @@ internal sealed class RestoreRun(
     ILocalGroups self, ClusterMetadata metadata, NodeParts parts, Catalog? catalog, BackupLock held, BackupRepository repository,
     IProgress<BackupProgress>? progress, CancellationToken stop)
 {
+    private static readonly TimeSpan FarFromTime = TimeSpan.FromMinutes(5);
+
     private readonly List<string> _warnings = [];
     private readonly Dictionary<string, RetiredGroup> _retired =
         RetiredGroup.In(metadata.Local.Copy).Where(each => each.IsRetired).DistinctBy(each => each.Name).ToDictionary(each => each.Name);
@@ -81,6 +83,8 @@ internal sealed class RestoreRun(
         });
         if (options.Replace && _manifest.LeftOut.FirstOrDefault(name => ShardNames.IsKeptFor(options.Selection.Name, name)) is { } shard)
             throw Refused($"backup {_manifest.Id} lacks {shard}, so its keys would be lost: name another backup, or use --as");
+        if (options.Time - _manifest.Time is { } distance && distance > FarFromTime)
+            _warnings.Add($"the last point before {options.Time:u} is {distance.TotalMinutes:f0} minutes older: see 'actors backups list'");
         if (_manifest.LeftOut.Count > 0)
             _warnings.Add($"the backup lacks {string.Join(", ", _manifest.LeftOut)}");
 

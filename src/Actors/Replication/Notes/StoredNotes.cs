@@ -36,7 +36,8 @@ internal sealed class StoredNotes(StateKeys keys, Applier applier)
         if (_isOutdated)
             return;
         (_isStored, _end) = (true, NotePlace.Read(ref r));
-        _marks.AddRange(ByteReader.Array(ref r, NotePlace.EncodedBytes, (ref each) => new NoteMark(each.UInt128(), NotePlace.Read(ref each))));
+        _marks.AddRange(
+            ByteReader.Array(ref r, NotePlace.EncodedBytes, (ref each) => new NoteMark(each.UInt128(), NotePlace.Read(ref each))));
         _firstRow = _marks[0].Place.Row;
     }
 

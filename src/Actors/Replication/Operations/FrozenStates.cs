@@ -21,7 +21,9 @@ internal enum FrozenRequest : byte
     /// <summary>Freezes one replica without its group. The answer has its revision and state machine; an older node's is empty.</summary>
     FreezeAlone = 4,
 
-    /// <summary>Asks for the <see cref="ChangeOutline"/> since an earlier cut. Only for groups at <see cref="GroupLevel.Increments"/>.</summary>
+    /// <summary>
+    /// Asks for the <see cref="ChangeOutline"/> since an earlier cut. Only for groups at <see cref="GroupLevel.Increments"/>.
+    /// </summary>
     Outline = 5,
 
     /// <summary>As <see cref="Read"/>, for the rows that have changed since an earlier cut.</summary>

@@ -58,7 +58,8 @@ internal readonly record struct KeyRange(byte[] From, byte[] To)
     }
 
     /// <summary>The keys that both ranges have. The result may be empty.</summary>
-    public KeyRange Within(KeyRange other) => new(Compare(From, other.From) > 0 ? From : other.From, Compare(To, other.To) < 0 ? To : other.To);
+    public KeyRange Within(KeyRange other) =>
+        new(Compare(From, other.From) > 0 ? From : other.From, Compare(To, other.To) < 0 ? To : other.To);
 
     public bool Contains(ReadOnlySpan<byte> key) => Compare(key, From) >= 0 && Compare(key, To) < 0;
 

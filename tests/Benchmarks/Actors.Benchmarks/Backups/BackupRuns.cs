@@ -68,7 +68,8 @@ internal static class BackupRuns
         var site = Site.Loopback(report.DataFolder);
         using var plain = new BackedUpActors(site, isKeyspace: true);
         await plain.AwaitAsync(Ready, cancellation);
-        using var saving = new BackedUpActors(site, isKeyspace: true, $$"""backup { to = "{{site.NewFolder("backups")}}", increment-every = 5 s }""");
+        using var saving =
+            new BackedUpActors(site, isKeyspace: true, $$"""backup { to = "{{site.NewFolder("backups")}}", increment-every = 5 s }""");
         await saving.AwaitAsync(Ready, cancellation);
         await using ActorsLoadClient off = plain.Connect(), on = saving.Connect();
         List<Writes> without = [], with = [];

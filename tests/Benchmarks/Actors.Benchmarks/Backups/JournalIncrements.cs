@@ -66,14 +66,16 @@ internal sealed class JournalIncrements(IncrementOrder order, Report report, Can
         string[] TimesOf(string name, List<Restored> runs) =>
         [
             name, $"{Statistics.Median(runs.Select(run => run.Seconds)):f1}",
-            Statistics.Ratio(runs.ConvertAll(run => run.Seconds), fulls.ConvertAll(run => run.Seconds)), $"{runs.Max(run => run.Heap) >> 20}",
+            Statistics.Ratio(runs.ConvertAll(run => run.Seconds), fulls.ConvertAll(run => run.Seconds)),
+            $"{runs.Max(run => run.Heap) >> 20}",
         ];
     }
 
     private static async Task WriteAsync(ActorSystem system, IEnumerator<OrderEvent> events, int count)
     {
         var (journal, sent) = (system.GetReplication().Group(new GroupId("persistence")), new Queue<Task<GroupReply>>());
-        foreach (var some in Enumerable.Range(0, count).Select(_ => events.MoveNext() ? events.Current : null!).Chunk(EventLists.BlockPlaces))
+        var next = Enumerable.Range(0, count).TakeWhile(_ => events.MoveNext()).Select(_ => events.Current);
+        foreach (var some in next.Chunk(EventLists.BlockPlaces))
         {
             sent.Enqueue(journal.SubmitAsync(JournalBackup.CommandOf(some)));
             if (sent.Count == CommandsInFlight)
@@ -87,13 +89,12 @@ internal sealed class JournalIncrements(IncrementOrder order, Report report, Can
     {
         var admin = system.GetClusterAdmin();
         var backups = admin.Backups!;
-        var first = await NextPointAsync(admin);
+        await NextPointAsync(admin);
         var (small, rest) = (order.Events / 200, (order.Events / 10) - (order.Events / 200));
         await WriteAsync(system, events, small);
         var point = await NextPointAsync(admin);
-        var (read, uploaded) = (0L, 0L);
-        for (var each = point; each.Increment is { } link; each = (await backups.ReadAsync(each.Chain!.PointOf(link.Parent.Id), cancellation))!)
-            (read, uploaded) = (read + each.Summary.Bytes, uploaded + each.UploadedBytes);
+        var chain = await Chain.ReadAsync(backups, point, cancellation);
+        var links = chain.LayersOf(point.Parts.Single()).ConvertAll(layer => layer.Manifest.Summary);
         while (rest > 0)
         {
             var share = rest / Math.Max(1, Depth - point.Increment!.Depth);
@@ -101,8 +102,8 @@ internal sealed class JournalIncrements(IncrementOrder order, Report report, Can
             (rest, point) = (rest - share, await NextPointAsync(admin));
         }
 
-        var full = (await backups.ReadAsync(new StoredPoint(first.ClusterId, point.Increment!.Base), cancellation))!.Summary;
-        return new Saved(full, read, uploaded, point, await admin.BackupAsync(backups, new BackupOptions(), null, cancellation));
+        var last = await admin.BackupAsync(backups, new BackupOptions(), null, cancellation);
+        return new Saved(links[0], links[1..].Sum(each => each.Bytes), links[1..].Sum(each => each.UploadedBytes), point, last);
     }
 
     private async Task<Manifest> NextPointAsync(IClusterAdmin admin)

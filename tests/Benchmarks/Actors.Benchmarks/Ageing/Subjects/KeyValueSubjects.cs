@@ -63,7 +63,9 @@ internal sealed class BackupSubject : KeyValueSubject
     }
 }
 
-/// <summary>Each operation adds a key and deletes the oldest one. Increments, roll-ups, chains and their notes turn over beside it.</summary>
+/// <summary>
+/// Each operation adds a key and deletes the oldest one. Increments, roll-ups, chains and their notes turn over beside it.
+/// </summary>
 internal sealed class IncrementSubject : KeyValueSubject
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);

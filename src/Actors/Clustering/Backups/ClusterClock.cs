@@ -22,8 +22,8 @@ internal static class ClusterClock
         return DateTimeOffset.FromUnixTimeMilliseconds(least.Append(now.ToUnixTimeMilliseconds()).Max());
     }
 
-    /// <summary>How far this node is ahead of the time that most nodes have reached.</summary>
-    public static async Task<TimeSpan> SkewAsync(ILocalGroups self, CancellationToken stop)
+    /// <summary>The time that most nodes have reached, and how far this node is ahead of it.</summary>
+    public static async Task<(DateTimeOffset Median, TimeSpan Skew)> ReadAsync(ILocalGroups self, CancellationToken stop)
     {
         for (var attempt = 0; attempt < Tries; attempt++)
         {
@@ -36,7 +36,8 @@ internal static class ClusterClock
 
             // The node's own answer is as old as the others, even after a pause of the process.
             var own = replicas.FirstOrDefault(replica => replica.Node == self.Id)?.WallClock ?? self.Time.GetUtcNow();
-            return own - clocks[(clocks.Count - 1) / 2];
+            var median = clocks[(clocks.Count - 1) / 2];
+            return (median, own - median);
         }
 
         throw new OperationFailedException(Outcome.Unavailable, $"too few nodes have told {self.Id} their time: see 'actors status'");

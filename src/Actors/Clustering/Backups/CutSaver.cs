@@ -36,18 +36,19 @@ internal sealed class CutSaver(IGroupHost self, ClusterMetadata metadata, NodePa
     /// <param name="earlierPoints">The cut is dated after these times.</param>
     public async Task CutAsync(CutOrder order, params DateTimeOffset[] earlierPoints)
     {
-        var (began, start) = (self.Time.GetUtcNow(), self.Time.GetTimestamp());
-        var skew = await ClusterClock.SkewAsync(self, Stop).ConfigureAwait(false);
+        var start = self.Time.GetTimestamp();
+        var (median, skew) = await ClusterClock.ReadAsync(self, Stop).ConfigureAwait(false);
         var cut = await CutterOf(order).CutAsync(Stop).ConfigureAwait(false);
 
-        // The skew would not fit the time of the cut. A date far ahead would expire all other backups.
-        if ((self.Time.GetUtcNow() - began - self.Time.GetElapsedTime(start)).Duration() > LongestClockStep)
+        // After a jump, the skew does not fit the time of the cut. A date far ahead would expire all other backups.
+        var time = cut.Time - skew;
+        if (time < median - LongestClockStep || time > median + self.Time.GetElapsedTime(start) + LongestClockStep)
             throw new OperationFailedException(Outcome.Unavailable, $"the clock of {self.Id} has jumped during the cut: back up again");
         if (skew.Duration() > ClusterClock.Tolerance)
-            Warnings.Add($"the clock of {self.Id} says {cut.Time:u}, and the other nodes say {cut.Time - skew:u}: correct it");
+            Warnings.Add($"the clock of {self.Id} says {cut.Time:u}, and the other nodes say {time:u}: correct it");
         Warnings.AddRange(cut.Retired.Select(name => $"'{name}' is not saved, because the program lacks it: see 'actors status'"));
         Warnings.AddRange(cut.Layout.Unfinished.Select(copy => $"{copy} is not saved, because its restore is not complete"));
-        (Cut, _options) = (cut with { Time = ClusterClock.DateOf(cut.Time - skew, earlierPoints) }, order.Options);
+        (Cut, _options) = (cut with { Time = ClusterClock.DateOf(time, earlierPoints) }, order.Options);
         _reader = new CutReader(self, _clients, Cut, Stop);
         _keeping.Repeat("keep the frozen states", FrozenStates.Patience / 6, _ => _reader.TellAsync(FrozenRequest.Keep));
     }

@@ -264,7 +264,11 @@ internal abstract partial class Replica
     protected virtual void OfferState(Progress progress)
     {
         progress.LacksState = true;
-        Send(progress.Id.Node, _transfer.Senders.Offer(progress.Id));
+
+        // The log may be cut up to a flush that a slow disk has not stored yet.
+        var isStored = _applier.StoredIndex >= _log.Base.Position.Index;
+        if (isStored || _transfer.Senders.FindOffer(progress.Id) is not null)
+            Send(progress.Id.Node, _transfer.Senders.Offer(progress.Id));
     }
 
     private void EndTransferTo(Progress progress)

@@ -43,10 +43,10 @@ internal sealed class EdgeNames(NetworkNode node)
             || (signature is not null && !(signature.IsInUrl && request.Host.Host == site.Host)))
             return null;
         var address = request.HttpContext.Connection.RemoteIpAddress;
-        var region = RegionOf(address);
-        if (region == node.Settings.Region)
+        var regions = RegionsOf(address);
+        if (regions.Contains(node.Settings.Region))
             return null;
-        var near = node.Edges.All.Where(edge => edge.TakesWork && edge.Address.Region == region)
+        var near = node.Edges.All.Where(edge => edge.TakesWork && regions.Contains(edge.Address.Region))
             .Where(edge => PortOf(edge.Address, request) is not null);
         return Owners.InOrder(near, $"{address}").FirstOrDefault() is { } best
             ? Server(request, $"{site.Id}.{best.Name}.{node.Settings.Domain}", PortOf(best.Address, request)!.Value)
@@ -77,7 +77,7 @@ internal sealed class EdgeNames(NetworkNode node)
     private static string Server(HttpRequest request, string host, int port) =>
         new UriBuilder(request.Scheme, host, port).Uri.GetLeftPart(UriPartial.Authority);
 
-    private string? RegionOf(IPAddress? viewer)
+    private string[] RegionsOf(IPAddress? viewer)
     {
         var edges =
             from edge in node.Edges.All
@@ -86,6 +86,8 @@ internal sealed class EdgeNames(NetworkNode node)
             let address = EdgeHosts.Publishable(published.Host)
             where address is not null
             select (edge.Address.Region, address);
-        return node.Settings.Networks.RegionOf(viewer) ?? (viewer is null ? null : _locations?.NearestRegion(viewer, edges, out _));
+        if (node.Settings.Networks.RegionOf(viewer) is { } written)
+            return [written];
+        return viewer is null || _locations is null ? [] : _locations.NearestRegions(viewer, edges, out _);
     }
 }

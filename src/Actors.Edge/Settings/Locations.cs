@@ -33,19 +33,18 @@ internal sealed class Locations
     public bool Knows(IPAddress edge) => _edition.PlaceOfEdge(edge) is not null;
 
     /// <param name="scope">So many leading bits of the viewer's address decide the result.</param>
-    /// <returns>Null when the file places the viewer or all edges nowhere.</returns>
-    public string? NearestRegion(IPAddress viewer, IEnumerable<(string Region, IPAddress Address)> edges, out int scope)
+    /// <returns>Several when they are equally near. None when the file places the viewer or all edges nowhere.</returns>
+    public string[] NearestRegions(IPAddress viewer, IEnumerable<(string Region, IPAddress Address)> edges, out int scope)
     {
         var edition = _edition;
         if (edition.Find(viewer, out scope) is not { } place)
-            return null;
+            return [];
         var distances =
             from edge in edges
             let distance = edition.PlaceOfEdge(edge.Address)?.KilometresTo(place)
             where distance is not null
-            orderby distance, edge.Region
-            select edge.Region;
-        return distances.FirstOrDefault();
+            group edge.Region by distance;
+        return [.. distances.MinBy(regions => regions.Key)?.Distinct() ?? []];
     }
 
     // A mapped file would end the process when an update overwrites it.

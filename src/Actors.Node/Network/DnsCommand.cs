@@ -29,7 +29,7 @@ internal static class DnsCommand
             Description = "A file in MaxMind's format that places askers and edges [default: actors.edges.locations of the asked node]",
             HelpName = "FILE",
         };
-        const string Description = "Answers DNS queries with the two best edges for the asker's region, until Ctrl-C";
+        const string Description = "Answers DNS queries with edges of the best region for the asker, until Ctrl-C";
         return ClientCommand.Create(terminal, "dns", Description, [listen, names, file], async context =>
         {
             if (!NodeAddress.TryParse(context.Parsed.GetValue(listen)!, out var address, out var error) || !address.CanListen(out error))

@@ -8,7 +8,7 @@ using ARSoft.Tools.Net.Dns;
 
 namespace Actors.Node.Network;
 
-/// <summary>The DNS zone of a delivery network. Each name in it has the addresses of the two best edges for the asker.</summary>
+/// <summary>The DNS zone of a delivery network. Each name in it has the addresses of up to two edges of the best region.</summary>
 /// <param name="random">Spreads the viewers over edges that are equally good.</param>
 /// <param name="locations">Finds the region of an asker that the network's <c>networks</c> lack.</param>
 internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> servers, Random random, Locations? locations = null)
@@ -50,10 +50,9 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
         var question = query.Questions[0];
         var subnet = query.EDnsOptions?.Options.OfType<ClientSubnetOption>().FirstOrDefault();
         var (asker, locationScope) = (subnet is { SourceNetmask: > 0 } ? subnet.Address : sender, 0);
-        var places = Usable.SelectMany(each => each.Addresses, (each, address) => (each.Edge.Region, address));
         if (question is { RecordClass: RecordClass.INet, RecordType: not (RecordType.Axfr or RecordType.Ixfr) }
             && question.Name.IsEqualOrSubDomainOf(_domain))
-            Fill(answer, question, _networks.RegionOf(asker) ?? locations?.NearestRegion(asker, places, out locationScope));
+            Fill(answer, question, _networks.RegionOf(asker) ?? Locate(asker, out locationScope));
         else
             answer.ReturnCode = ReturnCode.Refused;
         if (subnet is not null)
@@ -71,7 +70,8 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
     private static IPAddress[] AddressesOf(EdgeStatus edge) => edge.Publish is [_, ..] ? [.. edge.Publish.Select(IPAddress.Parse)]
         : NodeAddress.TryParse(edge.Viewers, out var address) ? [address.EndPoint.Address] : [];
 
-    private static (EdgeStatus Edge, IPAddress[])[] Prefer((EdgeStatus Edge, IPAddress[])[] all, Func<EdgeStatus, bool> isBetter) =>
+    private static (EdgeStatus Edge, IPAddress[] Addresses)[] Prefer(
+        (EdgeStatus Edge, IPAddress[] Addresses)[] all, Func<EdgeStatus, bool> isBetter) =>
         Array.FindAll(all, each => isBetter(each.Edge)) is [_, ..] some ? some : all;
 
     /// <summary>A set has no record twice (RFC 2181, section 5).</summary>
@@ -79,6 +79,13 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
         addresses.Distinct().Select(DnsRecordBase (address) => address.AddressFamily is AddressFamily.InterNetwork
             ? new ARecord(name, seconds, address)
             : new AaaaRecord(name, seconds, address));
+
+    private string? Locate(IPAddress asker, out int scope)
+    {
+        scope = 0;
+        var places = Usable.SelectMany(each => each.Addresses, (each, address) => (each.Edge.Region, address));
+        return locations?.NearestRegions(asker, places, out scope) is [_, ..] regions ? regions[random.Next(regions.Length)] : null;
+    }
 
     private void Fill(DnsMessage answer, DnsQuestion question, string? region)
     {
@@ -103,7 +110,7 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
         Records(name, Seconds, InOrder(name, region)).GroupBy(record => record.RecordType).SelectMany(set => set.Take(2));
 
     /// <summary>
-    /// The edges of the best region, and those of the next if it has only one.
+    /// The edges of the best region, and no others, because resolvers change the order of addresses.
     /// A name <c>ID.EDGE.DOMAIN</c> has that edge alone while it is usable.
     /// </summary>
     private IEnumerable<IPAddress> InOrder(DomainName name, string? region)
@@ -112,8 +119,9 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
         if (name.LabelCount == _domain.LabelCount + 2 && Array.Find(live, each => each.Edge.Name.Equals(name.Labels[1], StringComparison.OrdinalIgnoreCase)).Addresses is { } named)
             return named;
         random.Shuffle(live);
-        var ranked = live.OrderBy(each => each.Edge.State != NetworkStatus.Serving).ThenBy(each => Distance(region, each.Edge)).ToList();
-        return ranked.TakeWhile((each, place) => place < 2 || region is null || each.Edge.Region == ranked[1].Edge.Region).SelectMany(each => each.Addresses);
+        var serving = Prefer(live, edge => edge.State == NetworkStatus.Serving);
+        var best = serving.Select(each => each.Edge).MinBy(edge => Distance(region, edge))?.Region;
+        return serving.Where(each => region is null || each.Edge.Region == best).SelectMany(each => each.Addresses);
     }
 
     private double Distance(string? region, EdgeStatus to) =>

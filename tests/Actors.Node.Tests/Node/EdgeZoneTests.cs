@@ -56,6 +56,30 @@ public sealed class EdgeZoneTests : IDisposable
         Assert.Equal((America, Europe), (Answer(Zone(Open()), "198.51.100.7"), Answer(Zone(Open()), "203.0.113.7")));
     }
 
+    [Theory]
+    [InlineData(NetworkStatus.Serving, "192.0.2.2")]
+    [InlineData(NetworkStatus.Silent, America)]
+    [InlineData("slow", America)]
+    public void A_far_region_is_named_only_when_no_near_edge_serves(string ofSecond, string edges)
+    {
+        (_states["e1"], _states["e2"]) = (NetworkStatus.Silent, ofSecond);
+
+        Assert.Equal(edges, Answer(Zone(null), "10.0.0.1"));
+    }
+
+    [Fact]
+    public void Two_regions_in_one_country_share_its_viewers()
+    {
+        var country = LocationFile.Country("NA", "US");
+        LocationFile.Write(_file, ("192.0.2.0/24", country), ("198.51.100.0/24", country));
+        var zone = Zone(Open());
+
+        var answers = Enumerable.Range(0, 100).Select(_ => Answer(zone, "198.51.100.7")).ToList();
+
+        Assert.All(answers, answer => Assert.True(answer is Europe or America, answer));
+        Assert.InRange(answers.Count(answer => answer is Europe), 30, 70);
+    }
+
     [Fact]
     public void Written_networks_come_first_and_an_answer_holds_only_for_the_network_that_the_file_has()
     {

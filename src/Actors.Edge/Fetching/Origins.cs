@@ -21,6 +21,7 @@ internal sealed class Origins(
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
+    private readonly DeadPaths _dead = new(Memory);
     private readonly Chooser<string> _chooser = new(random);
     private readonly Dictionary<string, (TimeSpan Latency, TimeSpan At)> _fastest = [];
     private readonly Buckets _buckets = new(settings.Buckets);
@@ -50,6 +51,9 @@ internal sealed class Origins(
 
         return least;
     }
+
+    /// <summary>None of these origins answers this edge at the moment.</summary>
+    public bool AreUnreachable(IReadOnlyList<string> origins) => origins.All(origin => _dead.Contains(origin, Now));
 
     /// <summary>A request that changes something, or that has a body, goes to another origin only if none of it was sent.</summary>
     public async Task<HttpResponseMessage> SendAsync(OutgoingRequest request, Visit visit, CancellationToken cancellation)
@@ -141,7 +145,9 @@ internal sealed class Origins(
             var message = isBucket
                 ? await _buckets.SignAsync(request, origin, visit.OriginPath, limit.Token)
                 : For(origin, request, visit);
+            _dead.Tried(origin, began);
             var response = await send(message, origin, limit.Token);
+            _dead.Answered(origin);
             if ((int)response.StatusCode is >= 502 and <= 504)
                 Failed($"status {(int)response.StatusCode}");
             else
@@ -160,6 +166,9 @@ internal sealed class Origins(
         catch (Exception e)
         {
             Failed(limit.IsCancellationRequested ? $"no answer within {(Now - began).TotalSeconds:0.#} s" : e.GetBaseException().Message);
+            var isSilent = limit.IsCancellationRequested || Blame.IsUnreached(e);
+            if (isSilent && e.GetBaseException() is not BudgetSpentException)
+                Missed(origin);
             if (limit.IsCancellationRequested && !cancellation.IsCancellationRequested)
                 throw new OriginTimeoutException();
             throw;
@@ -189,6 +198,17 @@ internal sealed class Origins(
             message.Headers.TryAddWithoutValidation(header, method);
         visit.Route.Behavior.OriginHeaders.Apply(message);
         return message;
+    }
+
+    /// <summary>Other regions take their detours by the latencies of this edge, so it reports none for a dead path.</summary>
+    private void Missed(string origin)
+    {
+        _dead.Missed(origin, Now);
+        lock (_gate)
+        {
+            if (_dead.Contains(origin, Now))
+                _fastest.Remove(origin);
+        }
     }
 
     private void Answered(string origin, TimeSpan latency, Chooser<string>? chooser)

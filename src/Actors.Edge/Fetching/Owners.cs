@@ -52,10 +52,11 @@ internal sealed class Owners(NetworkNode node, Origins origins)
             .Select(each => new Hop(each.Edge, role))];
     }
 
-    /// <summary>A region through which the origin answers at least a fifth sooner than on the direct path.</summary>
+    /// <summary>A region through which the origin answers at least a fifth sooner than on the direct path, which may be dead.</summary>
     private string? Detour(IReadOnlyList<string> servers)
     {
-        if (origins.LatencyOf(servers) is not (> LeastGainMs and var direct))
+        var own = origins.AreUnreachable(servers) ? double.MaxValue : origins.LatencyOf(servers);
+        if (own is not (> LeastGainMs and var direct))
             return null;
         var ways = from edge in node.Edges.Live
                    where edge.TakesWork && edge.Address.Region != node.Settings.Region

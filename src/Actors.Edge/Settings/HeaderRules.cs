@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Hosting.Configuration;
+using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Edge.Settings;
@@ -31,8 +32,12 @@ internal sealed partial class HeaderRules(HeaderRules.Rule[] rules)
     {
         foreach (var rule in rules)
         {
-            if (rule.ActsOn(status) && !(rule.IsDefault && response.ContainsKey(rule.Name)))
-                response[rule.Name] = rule.Value;
+            if (!rule.ActsOn(status) || (rule.IsDefault && response.ContainsKey(rule.Name)))
+                continue;
+            var keepsCodings = rule.WouldDropCodings && NamesCodings(response.Vary.ToString());
+            response[rule.Name] = rule.Value;
+            if (keepsCodings)
+                AcceptedCodings.AddToVary(response);
         }
     }
 
@@ -40,6 +45,7 @@ internal sealed partial class HeaderRules(HeaderRules.Rule[] rules)
     public void Apply(int status, ReadOnlySpan<byte> lines, IBufferWriter<byte> output)
     {
         Span<bool> stays = stackalloc bool[rules.Length];
+        var keepsCodings = false;
         while (!IsEmpty && lines.IndexOf((byte)'\n') + 1 is > 0 and var end)
         {
             var i = rules.Length - 1;
@@ -48,6 +54,8 @@ internal sealed partial class HeaderRules(HeaderRules.Rule[] rules)
                 i--;
             if (i < 0 || (stays[i] = rules[i].IsDefault || !rules[i].ActsOn(status)))
                 output.Write(lines[..end]);
+            else
+                keepsCodings |= rules[i].WouldDropCodings && NamesCodings(Encoding.Latin1.GetString(lines[(name.Length + 1)..end]).Trim());
             lines = lines[end..];
         }
 
@@ -57,6 +65,9 @@ internal sealed partial class HeaderRules(HeaderRules.Rule[] rules)
             if (!stays[i] && rules[i].ActsOn(status))
                 output.Write(rules[i].Line);
         }
+
+        if (keepsCodings)
+            output.Write("Vary: Accept-Encoding\r\n"u8);
     }
 
     public void Apply(HttpRequestMessage request)
@@ -85,6 +96,8 @@ internal sealed partial class HeaderRules(HeaderRules.Rule[] rules)
     }
 
     public override string ToString() => string.Join(',', rules.Select(rule => $"{rule.Name}{(rule.IsDefault ? '?' : ':')}{rule.Value}"));
+
+    private static bool NamesCodings(string vary) => HeaderList.Split(vary).Contains("Accept-Encoding", StringComparer.OrdinalIgnoreCase);
 
     private static IEnumerable<Rule> RulesOf(SettingsBlock block) =>
     [
@@ -115,6 +128,10 @@ internal sealed partial class HeaderRules(HeaderRules.Rule[] rules)
         private readonly bool _isLifetime = Name.ToLowerInvariant() is "cache-control" or "expires";
 
         public byte[] Line { get; } = Value is null ? [] : Encoding.ASCII.GetBytes($"{Name}: {Value}\r\n");
+
+        /// <summary>A cache in front would then give a compressed body to clients that cannot read it.</summary>
+        public bool WouldDropCodings { get; } =
+            Name.Equals("Vary", StringComparison.OrdinalIgnoreCase) && Value is not null && !NamesCodings(Value);
 
         /// <summary>An error keeps its own lifetime, so that no browser remembers a 404 for a year.</summary>
         public bool ActsOn(int status) => status < 400 || !_isLifetime;

@@ -3,6 +3,7 @@ using System.IO.Compression;
 namespace Actors.HttpCache.Fetching;
 
 /// <summary>Compresses one body. Only <see cref="EndAsync"/> writes the end, so a body that breaks off does not look complete.</summary>
+/// <remarks>Each step first leaves the caller's thread. That may be a socket's thread, for which other clients wait.</remarks>
 internal sealed class BodyEncoder : IDisposable
 {
     /// <summary><see cref="GZipStream"/> writes nothing for an empty body, which is no valid gzip.</summary>
@@ -25,6 +26,7 @@ internal sealed class BodyEncoder : IDisposable
 
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
+        await Task.Yield();
         await _encoder.WriteAsync(bytes, cancellation);
         await DrainAsync(cancellation);
     }
@@ -32,12 +34,14 @@ internal sealed class BodyEncoder : IDisposable
     /// <summary>A client can then decode all that was written.</summary>
     public async ValueTask FlushAsync(CancellationToken cancellation)
     {
+        await Task.Yield();
         await _encoder.FlushAsync(cancellation);
         await DrainAsync(cancellation);
     }
 
     public async ValueTask EndAsync(CancellationToken cancellation)
     {
+        await Task.Yield();
         await _encoder.DisposeAsync();
         if (_output.Length == 0 && _encoder is GZipStream)
             await _output.WriteAsync(EmptyGzip, cancellation);

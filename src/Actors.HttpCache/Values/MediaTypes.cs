@@ -13,8 +13,7 @@ internal static class MediaTypes
     };
 
     private static readonly HashSet<string> Texts = new(
-        [.. Assets, .. ResponseCompressionDefaults.MimeTypes, "image/svg+xml", "application/manifest+json"],
-        StringComparer.OrdinalIgnoreCase);
+        [.. Assets, .. ResponseCompressionDefaults.MimeTypes], StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Server-sent events.</summary>
     public static bool IsEvents(string? type) => Name(type).Equals("text/event-stream", StringComparison.OrdinalIgnoreCase);
@@ -29,7 +28,10 @@ internal static class MediaTypes
     /// <summary>Not events: each of their many open streams would hold an encoder for a few bytes.</summary>
     public static bool IsCompressible(string? type) => Name(type).StartsWith("text/", StringComparison.OrdinalIgnoreCase)
         ? !IsEvents(type)
-        : Texts.Contains(Name(type).ToString());
+        : Texts.Contains(Name(type).ToString()) || HasTextSuffix(Name(type));
+
+    private static bool HasTextSuffix(ReadOnlySpan<char> name) =>
+        name.EndsWith("+json", StringComparison.OrdinalIgnoreCase) || name.EndsWith("+xml", StringComparison.OrdinalIgnoreCase);
 
     private static ReadOnlySpan<char> Name(ReadOnlySpan<char> type) => (type.IndexOf(';') is >= 0 and var end ? type[..end] : type).Trim();
 }

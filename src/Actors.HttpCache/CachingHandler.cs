@@ -12,6 +12,10 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
     public Task InvokeAsync(HttpContext context, IFetcher origin)
     {
         var key = origin.Key;
+
+        // A client that resumes a download counts the bytes that it has decoded, and cannot decode from the middle.
+        if (context.Request.Headers.Range.Count > 0 && options.CompressionFor(options.BehaviorFor(key)) is not CompressionScope.None)
+            context.Request.Headers.AcceptEncoding = "identity";
         var stored = store.Find(key, context.Request.Headers);
         return stored is null && store.IsOnDisk(key) ? LoadAsync(context, key, origin) : AnswerAsync(context, key, stored, origin);
     }
@@ -89,7 +93,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                 if (await WaitAsync(context, fetch) is not { } arrived)
                     return;
                 answer = arrived;
-                if (joined && fetch.IsSharedError && !HarmlessHeaders.AreAllOutsideKey(context.Request.Headers, answer.Headers))
+                if (joined && fetch.IsSharedError && !options.Harmless.AreAllOutsideKey(context.Request.Headers, answer.Headers))
                 {
                     mayWait = false;
                     continue;
@@ -100,7 +104,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                     // The response is for other requests, or outdated. This client waits again only if the next one can be for it.
                     vary = answer.Vary;
                     mayWait = fetch.MayJoin || fetch.IsOutdated;
-                    if (fetch.IsPersonal && mayWaitAgain && HarmlessHeaders.AreAllOf(context.Request.Headers))
+                    if (fetch.IsPersonal && mayWaitAgain && options.Harmless.AreAllOf(context.Request.Headers))
                         (mayWait, mayWaitAgain) = (true, false);
                     if (!fetches.IsUnstorable(key, context.Request.Headers))
                         continue;
@@ -115,7 +119,10 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                         Stored = !isArriving && fetch.IsStored,
                         Collapsed = joined && !isArriving,
                         Left = fetch.IsStored ? answer.Freshness.LeftAt(now) : null,
+                        PersonalHeader = !joined && fetch.PersonalHeader is { } name && HarmlessHeaders.IsPlainName(name) ? name : null,
                     };
+                    if (status.PersonalHeader is { } personal)
+                        origin.ReportPersonal(personal);
                     await Responder.SendAsync(context, answer, status, now, range => SendAsync(context, key, answer, range, origin));
                     return;
                 }

@@ -72,21 +72,23 @@ public sealed class HttpCacheBehavior
     }
 
     /// <summary>The freshness of a response within the times of this behavior.</summary>
-    internal Freshness Limit(int status, Freshness freshness)
+    /// <param name="isPersonal">Only the origin's own lifetime lets others have the response, so it is not lengthened.</param>
+    internal Freshness Limit(int status, Freshness freshness, bool isPersonal = false)
     {
         if (AgesFromArrival)
             freshness = freshness with { InitialAge = freshness.StatedAge };
         if (status >= StatusCodes.Status400BadRequest && ErrorTime is { } errorTime)
             return freshness.IsExplicit ? freshness : freshness with { Lifetime = errorTime, IsImposed = errorTime > TimeSpan.Zero };
         var lifetime = freshness.IsExplicit || DefaultTime is null || !Storability.AllowsGuess(status) ? freshness.Lifetime : DefaultTime.Value;
+        var minTime = isPersonal && freshness.OriginAllowsReuse ? TimeSpan.Zero : MinTime;
 
         // Even with a default time of 0, the copy could answer after a 304 or while the origin fails.
-        var isImposed = lifetime < MinTime || (!freshness.IsExplicit
+        var isImposed = lifetime < minTime || (!freshness.IsExplicit
             && (DefaultTime > TimeSpan.Zero || MinTime > TimeSpan.Zero || (DefaultTime is not null && !freshness.AlwaysValidate)));
 
         // The time that a response has spent in the origin's own cache does not count against the maximum.
         var spent = AgesFromArrival ? freshness.OriginAge : freshness.StatedAge;
-        lifetime = lifetime < MinTime ? MinTime : lifetime - spent > MaxTime ? MaxTime + spent : lifetime;
+        lifetime = lifetime < minTime ? minTime : lifetime - spent > MaxTime ? MaxTime + spent : lifetime;
         return freshness with { Lifetime = lifetime, IsImposed = isImposed };
     }
 }

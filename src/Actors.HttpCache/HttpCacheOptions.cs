@@ -81,6 +81,8 @@ public sealed class HttpCacheOptions
     /// <summary>The server sees each of their requests, because the scheme and host of its key may stand in other headers.</summary>
     internal TrustedProxies TrustedProxies { get; set; } = TrustedProxies.None;
 
+    internal HarmlessHeaders Harmless { get; set; } = HarmlessHeaders.Common;
+
     /// <summary>See <see cref="InternalHeaders"/>. An application does not, because an edge in front of it needs its tags.</summary>
     internal bool HidesInternalHeaders { get; set; }
 
@@ -116,7 +118,8 @@ public sealed class HttpCacheOptions
     }
 
     /// <summary>The freshness of a response within the times of its path. Its arrival changes from the wall clock to <see cref="Clock"/>.</summary>
-    internal Freshness Adjust(CacheKey key, int status, Freshness freshness) => (BehaviorFor(key)?.Limit(status, freshness) ?? freshness).Shifted(Clock.Ahead);
+    internal Freshness Adjust(CacheKey key, int status, Freshness freshness, bool isPersonal = false) =>
+        (BehaviorFor(key)?.Limit(status, freshness, isPersonal) ?? freshness).Shifted(Clock.Ahead);
 
     internal void Check()
     {

@@ -24,6 +24,8 @@ internal sealed class TestEdge : IAsyncDisposable
     /// <summary>The target and the headers of each request at the origin.</summary>
     public ConcurrentQueue<string> Asked { get; } = [];
 
+    public IServiceProvider Services => _servers[0].Services;
+
     /// <summary>The origin answers with the path, and with 404 if the path has the word "missing".</summary>
     public RequestDelegate Origin { get; set; } = context =>
     {

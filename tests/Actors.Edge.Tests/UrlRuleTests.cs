@@ -15,6 +15,7 @@ public sealed class UrlRuleTests
           { path = "/blog/first", to = "/news/1?from=blog" }
           { path = "/blog/*.html", to = "/news/*" }
           { path = "/en/*", to = "/*" }
+          { path = "/tag/*", to = "/find?q=*" }
         ]
         """;
 
@@ -25,6 +26,7 @@ public sealed class UrlRuleTests
     [InlineData("GET", "www.site.test/blog/first?a=1", "301 /news/1?from=blog&a=1")]
     [InlineData("GET", "www.site.test/blog/2020/%61.html", "301 /news/2020/a")]
     [InlineData("GET", "www.site.test/en//other.test/", "301 /other.test/")]
+    [InlineData("GET", "www.site.test/tag/AT&T=C++%20?a=1", "301 /find?q=AT%26T%3DC%2B%2B%20&a=1")]
     [InlineData("GET", "www.site.test/blog/second", "200 ")]
     public void The_first_redirect_that_fits_host_and_path_counts(string method, string url, string answer)
     {
@@ -67,6 +69,39 @@ public sealed class UrlRuleTests
         using var network = new TestNetwork("""rewrites = [{ path = "/api/*", to = "/*" }]""");
         network.Origin = (_, response) => response.Headers.TryAddWithoutValidation("Location", location);
         Assert.Equal(shown, network.Send("e1", "GET", "/api/a").Headers.Location!.OriginalString);
+    }
+
+    [Theory]
+    [InlineData("/a", HttpStatusCode.OK)]
+    [InlineData("/b", HttpStatusCode.TemporaryRedirect)]
+    public void No_viewer_is_sent_to_a_nearer_edge_that_would_send_it_back(string path, HttpStatusCode status)
+    {
+        using var network = new TestNetwork($$"""
+            redirect = on, redirects = [{ host = "*.{{TestNetwork.Settings.Domain}}", path = "/a", to = "http://site.test/a" }]
+            """);
+        network.Viewer = IPAddress.Parse("198.51.100.7");
+        Assert.Equal(status, network.Send("e1", "GET", path, "Accept: text/html").StatusCode);
+    }
+
+    [Fact]
+    public void A_rewrite_without_reverse_leaves_a_redirect_to_the_front_end()
+    {
+        using var network = new TestNetwork("""rewrites = [{ path = "/api/*", to = "/*", reverse = off }]""");
+        network.Origin = (_, response) => response.Headers.TryAddWithoutValidation("Location", "http://site.test/dashboard");
+        Assert.Equal("http://site.test/dashboard", network.Send("e1", "GET", "/api/callback").Headers.Location!.OriginalString);
+    }
+
+    [Theory]
+    [InlineData("""redirects = [{ path = "/a/*", to = "/b/$1" }]""", "$1 stays text")]
+    [InlineData("""rewrites = [{ path = "/a/*", to = "/b$request_uri" }]""", "$request_uri stays text")]
+    [InlineData("""rewrites = [{ path = "/a", to = "/$metadata" }]""", null)]
+    [InlineData("preset = static, bypass-cookies = [id]", "has id, but the origin never gets that cookie")]
+    [InlineData("preset = static, bypass-cookies = [id], cookies = [id]", null)]
+    [InlineData("preset = application, bypass-cookies = [id]", null)]
+    public void A_rule_that_misses_its_aim_gets_a_warning(string settings, string? part)
+    {
+        var warning = SingleEdgeSettings.Read(SingleEdgeSettings.BlockOf(TestEdge.ConfigOf(settings), [])).Warnings.SingleOrDefault();
+        Assert.True(part is null ? warning is null : warning?.Contains(part, StringComparison.Ordinal), warning);
     }
 
     [Theory, Gate]

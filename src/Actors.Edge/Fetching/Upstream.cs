@@ -67,7 +67,7 @@ internal sealed class Upstream
         var response = await Origins.SendAsync(request, visit, cancellation);
         OriginAnswer.PrepareForEdges(response, visit.Route.Behavior);
         if (request.Fetch is not null && OriginAnswer.VersionOf(response) is { } version)
-            visit.Route.Log.Fetched(visit.Target, version, _node.Time.GetElapsedTime(0));
+            visit.Route.Log.Fetched(visit.Target, version, ObeysMinTime(request.Headers, response), _node.Time.GetElapsedTime(0));
         if (!Invalidation.IsSafe(request.Method.Method) && visit.Route.Behavior.Cache.IsCached)
         {
             if (_changed.Count >= MaxChanged)
@@ -76,6 +76,16 @@ internal sealed class Upstream
         }
 
         return response;
+    }
+
+    private bool ObeysMinTime(IHeaderDictionary request, HttpResponseMessage response)
+    {
+        const int Ok = StatusCodes.Status200OK;
+        var (headers, now) = (ReceivedHeaders.Of(response), _node.Time.GetUtcNow());
+        var freshness = Freshness.Of(Ok, headers, now, now);
+        var isAlwaysAsked = freshness.AlwaysValidate || CacheControl.OfRequest(request).NoCache;
+        return !isAlwaysAsked && Storability.Allows(request, Ok, headers, freshness)
+            && _node.Settings.Local.Harmless.AreAllOutsideKey(request, headers);
     }
 
     private sealed class NetworkVisit(Upstream upstream, Arrival arrival, Route route, string target, Role role)

@@ -11,8 +11,15 @@ namespace Actors.Edge.Serving;
 /// <param name="ShortestLife">The shortest time in seconds after which an object had changed.</param>
 internal sealed record PathSummary(string Distribution, string Path, long Requests, long Hits, long Errors, long Unchanged, long Changed, long LongestUnchanged, long? ShortestLife)
 {
+    /// <summary>Those of <see cref="Unchanged"/> that no <c>min-time</c> would have saved.</summary>
+    public long Unavoidable { get; init; }
+
+    /// <summary>The request header that has last prevented a copy.</summary>
+    public string? PersonalHeader { get; init; }
+
     /// <summary>A <c>min-time</c> that would have saved requests, when four of five were needless. It stays below half the life of objects that did change.</summary>
-    public long? ProposedSeconds => Unchanged >= Math.Max(3, 4 * Changed) && Math.Min(LongestUnchanged, ShortestLife / 2 ?? long.MaxValue) is > 0 and var seconds ? seconds : null;
+    public long? ProposedSeconds => Unchanged - Unavoidable >= Math.Max(3, 4 * Changed)
+        && Math.Min(LongestUnchanged, ShortestLife / 2 ?? long.MaxValue) is > 0 and var seconds ? seconds : null;
 
     /// <summary>Adds the summaries of several edges.</summary>
     public static IReadOnlyList<PathSummary> Sum(IEnumerable<PathSummary> summaries) => [..
@@ -21,7 +28,11 @@ internal sealed record PathSummary(string Distribution, string Path, long Reques
         orderby all.Key
         select new PathSummary(
             all.Key.Distribution, all.Key.Path, all.Sum(each => each.Requests), all.Sum(each => each.Hits), all.Sum(each => each.Errors), all.Sum(each => each.Unchanged),
-            all.Sum(each => each.Changed), all.Max(each => each.LongestUnchanged), all.Min(each => each.ShortestLife))];
+            all.Sum(each => each.Changed), all.Max(each => each.LongestUnchanged), all.Min(each => each.ShortestLife))
+        {
+            Unavoidable = all.Sum(each => each.Unavoidable),
+            PersonalHeader = all.Max(each => each.PersonalHeader),
+        }];
 }
 
 /// <summary>Counts the requests at one edge since its start, for each behavior.</summary>
@@ -50,7 +61,10 @@ internal sealed class PathLog(string distribution, string path)
 
     public long Requests => _hits + _others;
     public long Errors => _errors;
-    public PathSummary Summary => _fetches with { Hits = _hits, Requests = Requests, Errors = Errors };
+    public PathSummary Summary => _fetches with { Hits = _hits, Requests = Requests, Errors = Errors, PersonalHeader = PersonalHeader };
+
+    /// <inheritdoc cref="PathSummary.PersonalHeader"/>
+    public string? PersonalHeader { get; set; }
 
     public void Answered(bool isHit, bool isError)
     {
@@ -61,7 +75,8 @@ internal sealed class PathLog(string distribution, string path)
 
     /// <summary>The origin has sent or confirmed an object.</summary>
     /// <param name="version">Its <c>ETag</c> or <c>Last-Modified</c>.</param>
-    public void Fetched(string target, string version, TimeSpan now)
+    /// <param name="isAvoidable">A <c>min-time</c> would let this response answer later requests.</param>
+    public void Fetched(string target, string version, bool isAvoidable, TimeSpan now)
     {
         var (key, seen) = (string.GetHashCode(target), string.GetHashCode(version));
         lock (_objects)
@@ -72,6 +87,8 @@ internal sealed class PathLog(string distribution, string path)
                 _fetches = known.Version == seen
                     ? _fetches with { Unchanged = _fetches.Unchanged + 1, LongestUnchanged = Math.Max(_fetches.LongestUnchanged, seconds) }
                     : _fetches with { Changed = _fetches.Changed + 1, ShortestLife = Math.Min(_fetches.ShortestLife ?? seconds, seconds) };
+                if (known.Version == seen && !isAvoidable)
+                    _fetches = _fetches with { Unavoidable = _fetches.Unavoidable + 1 };
             }
             else if (_objects.Count >= MaxObjects)
             {

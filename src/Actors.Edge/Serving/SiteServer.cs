@@ -15,6 +15,7 @@ internal sealed class SiteServer(IEdge edge, LocalSettings settings, IServicePro
 
     private readonly CachingHandler _cache = services.GetRequiredService<CachingHandler>();
     private readonly Recorder _recorder = services.GetRequiredService<Recorder>();
+    private readonly HttpCacheStatistics _statistics = services.GetRequiredService<HttpCacheStatistics>();
     private readonly TimeProvider _time = services.GetRequiredService<HttpCacheOptions>().TimeProvider;
     private int _load;
 
@@ -86,6 +87,8 @@ internal sealed class SiteServer(IEdge edge, LocalSettings settings, IServicePro
             return Task.CompletedTask;
         });
         var (refusal, route) = (gate.Admit(), gate.Route);
+        if (refusal is { Status: >= 400 })
+            _statistics.Refused(refusal.Status);
         await (refusal?.WriteAsync(context) ?? _recorder.OfClients(_ => PageAnswers.SendAsync(context, gate, SendAsync))(context));
         route.Log.Answered(IsHit(response), isError: response.StatusCode >= 500);
 

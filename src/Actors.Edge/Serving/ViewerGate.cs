@@ -83,7 +83,7 @@ internal sealed class ViewerGate
         if (refusal is not null)
             return refusal;
         var signature = _usesSignature ? _signature : null;
-        if (behavior.Redirects && !IsRewrittenByHost(AskedPath + index) && _edge.NearerUrl(_request, asked.Site, signature) is { } url)
+        if (behavior.Redirects && !HasRuleByHost(AskedPath + index) && _edge.NearerUrl(_request, asked.Site, signature) is { } url)
             return new(307, "Another edge is nearer.", ("Location", url));
         _request.QueryString = signature?.OtherQuery ?? _request.QueryString;
 
@@ -139,7 +139,7 @@ internal sealed class ViewerGate
         // A bucket gets none of these, so they must not keep its answer from being shared.
         if (behavior.HasOnlyBuckets && IsRead)
         {
-            var unsent = headers.Keys.Where(name => !HarmlessHeaders.IsHarmless(name) && !Validators.Conditions.Contains(name));
+            var unsent = headers.Keys.Where(name => !HarmlessHeaders.Common.IsHarmless(name) && !Validators.Conditions.Contains(name));
             foreach (var name in unsent.ToArray())
                 headers.Remove(name);
         }
@@ -164,8 +164,9 @@ internal sealed class ViewerGate
     private (Route Route, string Path)[] RewrittenObjectsOf(Route route, string target) =>
         _arrival.Site.Settings.Rewrites.IsEmpty ? [] : _arrival.Site.RewrittenObjectsOf(route, _arrival.Viewer.Name, target);
 
-    /// <summary>Under the name of a nearer edge, the rule would no longer fit.</summary>
-    private bool IsRewrittenByHost(string path) => _arrival.Site.Settings.Rewrites.Find(_arrival.Viewer.Name, path)?.Host is not null;
+    /// <summary>Under the name of a nearer edge, a rewrite would no longer fit, or a redirect would send the viewer back.</summary>
+    private bool HasRuleByHost(string path) => _arrival.Site.Settings.Rewrites.Find(_arrival.Viewer.Name, path)?.Host is not null
+        || _arrival.Site.Settings.Redirects.Find(_arrival.Site.Host, AskedPath) is not null;
 
     private OwnAnswer? Redirect()
     {

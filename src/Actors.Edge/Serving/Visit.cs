@@ -59,6 +59,8 @@ internal class Visit(Forwarder forwarder, Origins origins, Route route, string t
         }
     }
 
+    public override void ReportPersonal(string header) => Route.Log.PersonalHeader = header;
+
     public override void Report(string method, Exception? error) =>
         origins.Warn($"{method} {Viewer.Site}{Key.Path}", error?.GetBaseException().Message ?? "no answer in time");
 }

@@ -68,6 +68,11 @@ internal sealed record Behavior
     /// <summary>A request with one of these cookies neither gets a copy nor leaves one.</summary>
     public required NameFilter? BypassCookies { get; init; }
 
+    /// <summary>Null unless a viewer would bypass the cache only to get the page of an anonymous viewer.</summary>
+    public string? BypassWarning => BypassCookies?.Only?.FirstOrDefault(name => Cookies?.Passes(name) == false) is { } withheld
+        ? $"bypass-cookies of {Cache.Path} has {withheld}, but the origin never gets that cookie: add it to cookies"
+        : null;
+
     public required StickyCookie? StickyCookie { get; init; }
 
     /// <summary>With one server, there is no choice to remember.</summary>

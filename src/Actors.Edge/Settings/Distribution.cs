@@ -70,9 +70,12 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
             hosts.Contains(host) || read.HasHost(host) || host.EndsWith($".{network.Domain}", StringComparison.Ordinal);
     }
 
-    /// <summary>One line for each hidden behavior, and for each guard with a gap. Such settings are accepted.</summary>
+    /// <summary>One line for each hidden behavior, guard with a gap, and rule that misses its aim. Such settings are accepted.</summary>
     public IReadOnlyList<string> WarningsAt(LocalSettings edge) =>
-        [.. Shadowing.Warnings, .. ForwardingSettings.OverlapWarnings(Behaviors, edge.TrustedProxies)];
+    [
+        .. Shadowing.Warnings, .. ForwardingSettings.OverlapWarnings(Behaviors, edge.TrustedProxies),
+        .. Redirects.Warnings, .. Rewrites.Warnings, .. Behaviors.Select(behavior => behavior.BypassWarning).OfType<string>(),
+    ];
 
     /// <summary>Adds the redirects and rewrites, and refuses those that cannot act.</summary>
     /// <param name="serves">Requests for a host reach the distribution.</param>

@@ -1,6 +1,7 @@
 using System.Net;
 using Actors.Hosting.Configuration;
 using Actors.HttpCache.Forwarding;
+using Actors.HttpCache.Values;
 
 namespace Actors.Edge.Settings;
 
@@ -15,7 +16,32 @@ internal static class ForwardingSettings
             : throw block.Fault("origin-host", $"= {choice} is not possible: write origin, viewer or a host name such as www.example.com");
     }
 
-    public static TrustedProxies ReadTrustedProxies(SettingsBlock block) => new(ReadNetworks(block, "trusted-proxies"));
+    public static TrustedProxies ReadTrustedProxies(SettingsBlock block)
+    {
+        const string Key = "trusted-headers";
+        var (networks, all) = (ReadNetworks(block, "trusted-proxies"), TrustedProxies.AllHeaders);
+        if (!block.Has(Key))
+            return new(networks);
+        if (block.Words(Key).Except(all, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } other)
+            throw block.Fault(Key, $"has '{other}': possible are {string.Join(", ", all)}");
+        return networks.Length == 0
+            ? throw block.Fault(Key, "needs trusted-proxies: list the addresses of the balancers there")
+            : new(networks) { IgnoredHeaders = [.. all.Except(block.Words(Key), StringComparer.OrdinalIgnoreCase)] };
+    }
+
+    public static HarmlessHeaders ReadHarmlessHeaders(SettingsBlock block)
+    {
+        const string Key = "harmless-headers";
+        foreach (var pattern in block.Words(Key))
+        {
+            if (!HarmlessHeaders.IsPlainName(pattern))
+                throw block.Fault(Key, $"has '{pattern}', which is not the name of a header: write such as \"X-Trace-*\"");
+            if (Array.Find(["Cookie", "Authorization"], new HarmlessHeaders([pattern]).IsHarmless) is { } login)
+                throw block.Fault(Key, $"has '{pattern}', but {login} names a user: list only headers that do not");
+        }
+
+        return new HarmlessHeaders(block.Words(Key));
+    }
 
     /// <summary>One line for each <c>allow-addresses</c> that lets a balancer in, and with it each viewer that it does not name.</summary>
     public static IEnumerable<string> OverlapWarnings(IEnumerable<Behavior> behaviors, TrustedProxies proxies)

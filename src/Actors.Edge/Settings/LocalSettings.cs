@@ -5,6 +5,7 @@ using Actors.Hosting.Configuration;
 using Actors.HttpCache;
 using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Telemetry;
+using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Actors.Edge.Settings;
@@ -15,10 +16,13 @@ internal sealed record LocalSettings
     public static readonly string[] Keys =
     [
         "memory", "disk", "max-object", "max-variants", "stale-if-unreachable", "max-origin-connections", "max-origin-streams",
-        "max-waiting", "limits", "trusted-proxies", "buckets", "origin-authority", "access-log",
+        "max-waiting", "limits", "trusted-proxies", "trusted-headers", "harmless-headers", "buckets", "origin-authority", "access-log",
     ];
 
     private const long DefaultBody = 100 << 20;
+
+    /// <summary>Over HTTP/2, each cookie is a field, and browsers keep 180 for a site. The server joins them in quadratic time.</summary>
+    private const int MaxHeaderFields = 1000;
 
     /// <summary>Sets the sizes and limits of the cache, except those of its disk.</summary>
     public Action<HttpCacheOptions> Size { get; private init; } = _ => { };
@@ -29,6 +33,8 @@ internal sealed record LocalSettings
     public AccessLogSettings? AccessLog { get; private init; }
 
     public TrustedProxies TrustedProxies { get; init; } = TrustedProxies.None;
+
+    public HarmlessHeaders Harmless { get; init; } = HarmlessHeaders.Common;
 
     public IReadOnlyDictionary<string, BucketSettings> Buckets { get; init; } = new Dictionary<string, BucketSettings>();
 
@@ -45,6 +51,7 @@ internal sealed record LocalSettings
             Size = cache => ReadSizes(block, cache, maxObject),
             Limit = server => ReadLimits(limits, server),
             TrustedProxies = ForwardingSettings.ReadTrustedProxies(block),
+            Harmless = ForwardingSettings.ReadHarmlessHeaders(block),
             AccessLog = ReadAccessLog(block.Block("access-log", "file", "format"), isEdge),
             Buckets = block.Block("buckets").Names.ToDictionary(name => name, name => BucketSettings.Read(block.Block("buckets"), name)),
             Authorities = isEdge && block.Has("origin-authority") ? ReadAuthorities(block, "origin-authority") : [],
@@ -58,7 +65,13 @@ internal sealed record LocalSettings
 
     public HttpCacheOptions CreateCache()
     {
-        var cache = new HttpCacheOptions { TrustedProxies = TrustedProxies, HidesInternalHeaders = true, AccessLog = AccessLog };
+        var cache = new HttpCacheOptions
+        {
+            TrustedProxies = TrustedProxies,
+            Harmless = Harmless,
+            HidesInternalHeaders = true,
+            AccessLog = AccessLog,
+        };
         Size(cache);
         return cache;
     }
@@ -111,6 +124,7 @@ internal sealed record LocalSettings
     {
         var line = limits.MaxRequestLineSize = (int)Positive(block, "url", block.SmallBytes("url", limits.MaxRequestLineSize));
         limits.MaxRequestHeadersTotalSize = (int)Positive(block, "headers", block.SmallBytes("headers", limits.MaxRequestHeadersTotalSize));
+        limits.MaxRequestHeaderCount = MaxHeaderFields;
         limits.MaxRequestBufferSize = Math.Max(limits.MaxRequestBufferSize!.Value, (long)line + limits.MaxRequestHeadersTotalSize);
         limits.MaxRequestBodySize = block.Bytes("body", DefaultBody);
         limits.RequestHeadersTimeout = block.PositiveTime("header-time", limits.RequestHeadersTimeout);

@@ -11,6 +11,12 @@ internal sealed partial record UrlRule(string? Host, PathPattern From, PathPatte
 {
     private static readonly string[] Statuses = ["301", "302", "303", "307", "308"];
 
+    /// <summary>A rewrite also acts backwards, on the origin's <c>Location</c>.</summary>
+    public bool Reverses { get; private init; } = true;
+
+    /// <summary>A variable of nginx in <see cref="To"/>, which stays text here. Null for none.</summary>
+    public string? Variable => Variables().Match(To.ToString()) is { Success: true } found ? found.Value : null;
+
     public static UrlRule Read(SettingsBlock block, bool isRedirect)
     {
         var path = block.Has("path") ? block.Text("path", "") : "/*";
@@ -22,7 +28,10 @@ internal sealed partial record UrlRule(string? Host, PathPattern From, PathPatte
         if (!isValid)
             throw block.Fault("to", $"= {to} is not possible: write such as {example}, with at most one star");
         int? status = block.Has("status") ? int.Parse(block.Word("status", Statuses), CultureInfo.InvariantCulture) : null;
-        var rule = new UrlRule(HostIn(block), PathPattern.Of(path), PathPattern.Of(to), status);
+        var rule = new UrlRule(HostIn(block), PathPattern.Of(path), PathPattern.Of(to), status)
+        {
+            Reverses = isRedirect || block.Switch("reverse", true),
+        };
         return rule.To.HasStar && !rule.From.HasStar ? throw block.Fault("to", $"= {to} has a star, so path needs one too") : rule;
     }
 
@@ -39,8 +48,11 @@ internal sealed partial record UrlRule(string? Host, PathPattern From, PathPatte
     /// <param name="query">Empty, or with its question mark. It follows the rule's own query.</param>
     public string LocationOf(string path, string query)
     {
+        var url = To.Start.Contains('?', StringComparison.Ordinal) ? To.With(ForQuery(From.StarIn(path))) : Apply(path);
+
         // With two slashes from the viewer, a path would name another server.
-        var url = To.Start.StartsWith("//", StringComparison.Ordinal) ? Apply(path) : WithOneSlash(Apply(path));
+        if (!To.Start.StartsWith("//", StringComparison.Ordinal))
+            url = WithOneSlash(url);
         if (query.Length <= 1)
             return url;
         var end = url.IndexOf('#', StringComparison.Ordinal) is >= 0 and var fragment ? fragment : url.Length;
@@ -56,7 +68,7 @@ internal sealed partial record UrlRule(string? Host, PathPattern From, PathPatte
         var path = url[start..end];
         var isOnOtherServer = path.StartsWith("//", StringComparison.Ordinal);
         var knowsPrefix = From.Start.Length > To.Start.Length && From.Fits(path);
-        return !To.HasStar || !To.Fits(path) || isOnOtherServer || knowsPrefix
+        return !Reverses || !To.HasStar || !To.Fits(path) || isOnOtherServer || knowsPrefix
             ? url
             : url[..start] + WithOneSlash(From.With(To.StarIn(path))) + url[end..];
     }
@@ -74,6 +86,10 @@ internal sealed partial record UrlRule(string? Host, PathPattern From, PathPatte
             return null;
         return To.End is "" ? $"{From.Start}{start[To.Start.Length..]}*" : all;
     }
+
+    /// <summary>Escapes the characters that are text in a path, and mean something in a query.</summary>
+    private static string ForQuery(ReadOnlySpan<char> path) =>
+        string.Concat(path.ToString().Select(letter => letter is '&' or '+' or '=' or ';' ? Uri.HexEscape(letter) : $"{letter}"));
 
     private static string WithOneSlash(string url) => url is ['/', '/' or '\\', ..] ? $"/{url.TrimStart('/', '\\')}" : url;
 
@@ -96,4 +112,8 @@ internal sealed partial record UrlRule(string? Host, PathPattern From, PathPatte
     /// <summary>A star stands only behind the server's name, so that no viewer chooses the server.</summary>
     [GeneratedRegex(@"^((https?:)?//[A-Za-z0-9.-]+(:[0-9]{1,5})?(/|\z)|/(?!/))[A-Za-z0-9\-._~!$&'()*+,;=:@/?#%]{0,2000}\z")]
     private static partial Regex Location();
+
+    /// <summary>Not each word behind a dollar sign, because OData has paths such as <c>/$metadata</c>.</summary>
+    [GeneratedRegex(@"\$([0-9]|request_uri|uri|args|is_args|query_string|host|scheme)")]
+    private static partial Regex Variables();
 }

@@ -29,13 +29,16 @@ internal sealed class UrlRules
     public bool IsEmpty => _rules.Count == 0;
     public IReadOnlyList<UrlRule> All => _rules;
 
+    public IEnumerable<string> Warnings => _rules.Where(rule => rule.Variable is not null).Select(rule =>
+        $"the rule for {rule.From} leads to {rule.To}, where {rule.Variable} stays text: write * for what the star in path has matched");
+
     /// <param name="key"><see cref="Redirects"/> or <see cref="Rewrites"/>.</param>
     public static UrlRules Read(SettingsBlock block, string key)
     {
         if (!block.IsSet(key))
             return None;
         var rules = new UrlRules();
-        foreach (var item in block.Blocks(key, key == Redirects ? ["host", "path", "to", "status"] : ["host", "path", "to"]))
+        foreach (var item in block.Blocks(key, key == Redirects ? ["host", "path", "to", "status"] : ["host", "path", "to", "reverse"]))
         {
             var rule = UrlRule.Read(item, isRedirect: key == Redirects);
             if (rules.Find(rule.Host, rule.From.ToString()) is { } earlier)
@@ -97,7 +100,8 @@ internal sealed class UrlRules
         return true;
     }
 
-    public override string ToString() => string.Concat(_rules.Select(rule => $"\n{rule.Host}{rule.From} {rule.To}"));
+    public override string ToString() =>
+        string.Concat(_rules.Select(rule => $"\n{rule.Host}{rule.From} {rule.To}{(rule.Reverses ? "" : " one way")}"));
 
     private void Add(UrlRule rule)
     {

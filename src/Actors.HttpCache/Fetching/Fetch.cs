@@ -55,6 +55,9 @@ internal sealed class Fetch
     /// <summary>The response is not stored, and the client's own headers may be the reason. It says nothing about others.</summary>
     public bool IsPersonal { get; set; }
 
+    /// <summary>The name of a request header without which the response would have been stored.</summary>
+    public string? PersonalHeader { get; set; }
+
     /// <summary>The response is an error that is not stored. Waiting clients get it, unless a header may say who they are.</summary>
     public bool IsSharedError { get; set; }
 

@@ -39,11 +39,13 @@ internal sealed class FetchRequest
     /// <summary>The origin knows the user, perhaps without a header: by a certificate, or by a login of the connection.</summary>
     public required bool IsSignedIn { get; init; }
 
-    public bool IsPersonal => IsSignedIn || !HarmlessHeaders.AreAllOf(RequestHeaders);
+    public required HarmlessHeaders Harmless { get; init; }
+
+    public bool IsPersonal => IsSignedIn || !Harmless.AreAllOf(RequestHeaders);
 
     /// <summary>Something that is not in the key of the response may have told the origin who asks.</summary>
     public bool IsPersonalOutsideKey(IHeaderDictionary response) =>
-        IsSignedIn || !HarmlessHeaders.AreAllOutsideKey(RequestHeaders, response);
+        IsSignedIn || !Harmless.AreAllOutsideKey(RequestHeaders, response);
 
     /// <summary>Changes the headers of the response to those of its compressed variant.</summary>
     /// <returns>The coding; null if the body stays as it is.</returns>

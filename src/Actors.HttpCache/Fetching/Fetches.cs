@@ -38,7 +38,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
     public bool IsPersonal(CacheKey key, IHeaderDictionary request)
     {
         lock (_gate)
-            return _personal.TryGetValue(key, out var until) && options.Clock.Now < until && !HarmlessHeaders.AreAllOf(request);
+            return _personal.TryGetValue(key, out var until) && options.Clock.Now < until && !options.Harmless.AreAllOf(request);
     }
 
     /// <summary>A fetch that will answer the client, held for it: the caller releases the fetch's body. Null if a new response was stored in the meantime.</summary>
@@ -151,6 +151,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
         {
             Began = options.TimeProvider.GetUtcNow(),
             Compresses = compresses,
+            Harmless = options.Harmless,
             CompressesPassing = origin.CompressesPassing,
             IsSignedIn = origin.PassesUser && client.User.Identities.Any(identity => identity.IsAuthenticated),
         };
@@ -221,7 +222,8 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
         if (status == StatusCodes.Status304NotModified)
             (status, headers, isOwnError) = (StatusCodes.Status502BadGateway, [], true); // it was not asked to confirm anything
 
-        var freshness = options.Adjust(fetch.Key, status, Freshness.Of(status, headers, request.Began, now));
+        var stated = Freshness.Of(status, headers, request.Began, now);
+        var freshness = options.Adjust(fetch.Key, status, stated, request.IsPersonalOutsideKey(headers));
         fetch.Body.Expected = headers.ContentLength;
         var fits = (headers.ContentLength ?? 0) <= store.MaxObjectBytes;
 
@@ -231,6 +233,8 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
         if (!isOwnError)
         {
             isStorable &= !NotePersonal(fetch, request, headers, isStorable, freshness);
+            if (fetch.IsPersonal && Storability.AllowsForAnybody(statusOfWhole, headers, freshness))
+                fetch.PersonalHeader = options.Harmless.PersonalOutsideKey(request.RequestHeaders, headers);
             if (!isStorable || !fits)
                 fetch.Body.StopKeeping();
             fetch.IsSharedError = !isStorable && part is null && MayShareError(fetch, request, status, headers, now);
@@ -264,7 +268,8 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
             return;
         }
 
-        confirmed = confirmed with { Freshness = options.Adjust(fetch.Key, confirmed.Status, confirmed.Freshness), AskedAt = fetch.AskedAt };
+        var freshness = options.Adjust(fetch.Key, confirmed.Status, confirmed.Freshness, request.IsPersonalOutsideKey(confirmed.Headers));
+        confirmed = confirmed with { Freshness = freshness, AskedAt = fetch.AskedAt };
 
         // The newer headers may be for one client only, such as a cookie.
         var isStorable = Storability.Allows(request.RequestHeaders, confirmed.Status, confirmed.Headers, confirmed.Freshness);

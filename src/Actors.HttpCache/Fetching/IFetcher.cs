@@ -20,6 +20,11 @@ internal interface IFetcher
     /// <summary>Compression also covers responses that are not stored. An application has its own middleware for these.</summary>
     bool CompressesPassing => false;
 
+    /// <summary>A header of the request has prevented a copy.</summary>
+    void ReportPersonal(string header)
+    {
+    }
+
     /// <summary>Lets the origin answer the client itself.</summary>
     Task PassAsync(HttpContext client);
 

@@ -17,9 +17,9 @@ internal sealed class Forwarder(IHttpForwarder yarp, Recorder recorder, HttpCach
     {
         // The fetch of such an application also does the compressing.
         if (client.Features.Get<FetchResponse>() is not null)
-            return new Passage(yarp, fetcher, options.OriginTimeout, CompressionScope.None).RunAsync(client);
+            return new Passage(yarp, fetcher, options, CompressionScope.None).RunAsync(client);
         var compresses = options.CompressionFor(options.BehaviorFor(fetcher.Key));
-        return recorder.OfOrigin(new Passage(yarp, fetcher, options.OriginTimeout, compresses).RunAsync)(client);
+        return recorder.OfOrigin(new Passage(yarp, fetcher, options, compresses).RunAsync)(client);
     }
 
     /// <param name="trace">Of the request that has started the fetch.</param>

@@ -8,7 +8,8 @@ using Yarp.ReverseProxy.Forwarder;
 namespace Actors.HttpCache.Forwarding;
 
 /// <summary>One request that passes the cache. YARP streams both ways, also for WebSocket and gRPC.</summary>
-internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, TimeSpan timeout, CompressionScope compresses) : HttpTransformer
+internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, HttpCacheOptions options, CompressionScope compresses)
+    : HttpTransformer
 {
     private BodyEncoder? _encoder;
 
@@ -82,7 +83,7 @@ internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, TimeSp
         var (request, response) = (context.Request, context.Response);
         if (compresses is CompressionScope.None || HttpMethods.IsHead(request.Method) || HttpMethods.IsConnect(request.Method))
             return;
-        var isPersonal = !HttpMethods.IsGet(request.Method) || !HarmlessHeaders.AreAllOf(request.Headers);
+        var isPersonal = !HttpMethods.IsGet(request.Method) || !options.Harmless.AreAllOf(request.Headers);
         if (Compression.ForPassing(compresses, request.Headers, isPersonal, response.StatusCode, response.Headers) is not { } coding)
             return;
         var client = response.Body;
@@ -103,7 +104,7 @@ internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, TimeSp
 
     private ForwarderRequestConfig ConfigFor(HttpRequest request)
     {
-        var usual = new ForwarderRequestConfig { ActivityTimeout = timeout };
+        var usual = new ForwarderRequestConfig { ActivityTimeout = options.OriginTimeout };
 
         // Only HTTP/2 has what gRPC needs. Without TLS, there is nothing to negotiate it.
         if (HttpMethods.IsPost(request.Method) && MediaTypes.IsGrpc(request.ContentType))

@@ -34,6 +34,10 @@ internal abstract class ServerFetcher(Forwarder forwarder, CacheKey key) : IFetc
     {
     }
 
+    public virtual void ReportPersonal(string header)
+    {
+    }
+
     public Task PassAsync(HttpContext client) => forwarder.PassAsync(client, this);
 
     public Func<Task> Prepare(HttpContext client, HeaderDictionary headers, FetchResponse response)

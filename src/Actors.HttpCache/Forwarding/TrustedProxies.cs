@@ -14,7 +14,12 @@ internal sealed partial class TrustedProxies(IPNetwork[] networks)
     /// <summary>Stands for a viewer whose address a balancer has not given readably. No host has it, so it has no rights.</summary>
     public static readonly IPAddress UnknownViewer = IPAddress.Any;
 
+    public static readonly IReadOnlyList<string> AllHeaders = ["X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host"];
+
     public IReadOnlyList<IPNetwork> Networks => networks;
+
+    /// <summary>A balancer passes on the headers that it does not set, so these may be the viewer's own.</summary>
+    public IReadOnlyList<string> IgnoredHeaders { get; init; } = [];
 
     public bool Contains(IPAddress? address) => address is not null
         && Array.Exists(networks, network => network.Contains(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address));
@@ -26,6 +31,8 @@ internal sealed partial class TrustedProxies(IPNetwork[] networks)
         var connection = request.HttpContext.Connection;
         if (!Contains(connection.RemoteIpAddress))
             return false;
+        foreach (var name in IgnoredHeaders)
+            request.Headers.Remove(name);
 
         // Without the header, the request may be the balancer's own.
         if (request.Headers.ContainsKey("X-Forwarded-For"))

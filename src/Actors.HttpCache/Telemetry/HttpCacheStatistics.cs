@@ -32,6 +32,7 @@ public sealed class HttpCacheStatistics
     private readonly long[] _answers = new long[Enum.GetValues<HttpCacheResult>().Length];
     private readonly ResponseStore _store;
     private readonly Histogram<double> _originDuration;
+    private readonly Counter<long> _refusals;
     private long _sent;
     private long _received;
 
@@ -40,6 +41,7 @@ public sealed class HttpCacheStatistics
         _store = store;
         var meter = meters.Create(Name);
         _originDuration = meter.CreateHistogram<double>("http_cache.origin.duration", "s", "Time until the headers of an origin's response");
+        _refusals = meter.CreateCounter<long>("http_cache.refusals", "{response}", "Requests that the rules of an edge have refused");
         meter.CreateObservableCounter(
             "http_cache.responses",
             () => Enum.GetValues<HttpCacheResult>().Select(result => Tagged(Answers(result), "http_cache.result", result)),
@@ -80,6 +82,8 @@ public sealed class HttpCacheStatistics
     public long Answers(HttpCacheResult result) => Volatile.Read(ref _answers[(int)result]);
 
     internal void Answered(HttpCacheResult result) => Interlocked.Increment(ref _answers[(int)result]);
+
+    internal void Refused(int status) => _refusals.Add(1, new KeyValuePair<string, object?>("http.response.status_code", status));
 
     internal void Sent(long bytes) => Interlocked.Add(ref _sent, bytes);
 

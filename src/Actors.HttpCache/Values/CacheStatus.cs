@@ -11,6 +11,9 @@ internal sealed record CacheStatus(string? Forward = null)
     public bool Collapsed { get; init; }
     public TimeSpan? Left { get; init; }
 
+    /// <summary>The request header that has prevented a copy.</summary>
+    public string? PersonalHeader { get; init; }
+
     /// <summary>Sent only if the request went to the origin, so that a hit stays short.</summary>
     public CacheKey? Key { get; init; }
 
@@ -25,6 +28,8 @@ internal sealed record CacheStatus(string? Forward = null)
             text += "; collapsed";
         if (Left is { } left)
             text += string.Create(CultureInfo.InvariantCulture, $"; ttl={(long)left.TotalSeconds}");
+        if (PersonalHeader is not null)
+            text += $"; detail=personal:{PersonalHeader}";
         if (Forward is not null && Key is { } key)
             text += $"; key=\"{key.Url.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
         return text;

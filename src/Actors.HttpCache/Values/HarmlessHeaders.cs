@@ -1,32 +1,54 @@
+using System.Buffers;
+using System.IO.Enumeration;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.HttpCache.Values;
 
 /// <summary>The request headers that browsers, players and proxies send by themselves. Any other header may say who the user is.</summary>
-internal static class HarmlessHeaders
+/// <param name="patterns">The operator's further names, in which <c>*</c> stands for any text.</param>
+internal sealed class HarmlessHeaders(IReadOnlyList<string> patterns)
 {
+    public static readonly HarmlessHeaders Common = new([]);
+
     private static readonly HashSet<string> Names = new(StringComparer.OrdinalIgnoreCase)
     {
         VaryKey.Site, "Host", "Accept", "Accept-Charset", "Accept-Encoding", "Accept-Language", "User-Agent", "Referer", "Origin",
         "Cache-Control", "Pragma", "Range", "If-Range", "If-None-Match", "If-Modified-Since", "Priority", "Upgrade-Insecure-Requests",
         "DNT", "Sec-GPC", "Save-Data", "Purpose", "Sec-Purpose", "Alt-Used", "Icy-MetaData", "X-Playback-Session-Id",
-        "Via", "CDN-Loop", "traceparent", "tracestate", "X-Request-ID", "X-Amzn-Trace-Id", "X-Cloud-Trace-Context",
+        "Via", "CDN-Loop", "traceparent", "tracestate", "X-Request-ID", "X-Request-Start", "X-Amzn-Trace-Id", "X-Cloud-Trace-Context",
+        "b3", "X-B3-TraceId", "X-B3-SpanId", "X-B3-ParentSpanId", "X-B3-Sampled", "X-B3-Flags", "uber-trace-id", "X-Original-Forwarded-For",
+
+        // Not by their prefixes: these balancers also pass on logins, in headers such as CF-Access-Jwt-Assertion.
+        "X-Envoy-Expected-Rq-Timeout-Ms", "X-Envoy-Attempt-Count", "X-Envoy-External-Address", "X-Envoy-Decorator-Operation",
+        "X-AppGW-Trace-Id", "X-Azure-Ref", "X-Azure-FDID", "X-Azure-RequestChain", "X-Azure-ClientIP", "X-Azure-SocketIP",
+        "CF-Ray", "CF-Visitor", "CF-IPCountry", "CF-Connecting-IP",
     };
 
+    private static readonly SearchValues<char> InName =
+        SearchValues.Create("-._*0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
+
+    /// <summary>The name needs no quotes in a header or a line.</summary>
+    public static bool IsPlainName(string name) => name.Length is > 0 and <= 100 && !name.AsSpan().ContainsAnyExcept(InName);
+
     /// <summary>No answer to this request is for one user alone, unless it says so.</summary>
-    public static bool AreAllOf(IHeaderDictionary request) => request.Keys.All(IsHarmless);
+    public bool AreAllOf(IHeaderDictionary request) => request.Keys.All(IsHarmless);
 
     /// <summary>Each header that the origin has seen is harmless, or in the key of its response.</summary>
-    public static bool AreAllOutsideKey(IHeaderDictionary request, IHeaderDictionary response)
+    public bool AreAllOutsideKey(IHeaderDictionary request, IHeaderDictionary response) => PersonalOutsideKey(request, response) is null;
+
+    /// <summary>The name of a header that may have told the origin who asks, and that the key of the response lacks.</summary>
+    public string? PersonalOutsideKey(IHeaderDictionary request, IHeaderDictionary response)
     {
         var isForOneSite = response.AccessControlAllowOrigin is { Count: > 0 } allowed && allowed == request.Origin;
-        return request.Keys.All(name => IsHarmless(name) || IsInKey(name)) && (!isForOneSite || IsInKey("Origin"));
+        return request.Keys.FirstOrDefault(name => !IsHarmless(name) && !IsInKey(name))
+            ?? (isForOneSite && !IsInKey("Origin") ? "Origin" : null);
 
         bool IsInKey(string name) => HeaderList.Split(response.Vary).Contains(name, StringComparer.OrdinalIgnoreCase);
     }
 
-    public static bool IsHarmless(string name) => Names.Contains(name)
+    public bool IsHarmless(string name) => Names.Contains(name)
         || name.StartsWith("Sec-Fetch-", StringComparison.OrdinalIgnoreCase)
         || name.StartsWith("Sec-CH-", StringComparison.OrdinalIgnoreCase)
-        || EndToEnd.EndsHere(name);
+        || EndToEnd.EndsHere(name)
+        || patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name));
 }

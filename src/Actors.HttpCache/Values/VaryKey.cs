@@ -69,7 +69,7 @@ internal sealed class VaryKey
 
     /// <summary>The request differs from that of this key in harmless headers at most.</summary>
     public bool IsOfSameUser(IHeaderDictionary request) =>
-        _names.Index().All(name => HarmlessHeaders.IsHarmless(name.Item) || _values[name.Index] == Value(name.Item, request));
+        _names.Index().All(name => HarmlessHeaders.Common.IsHarmless(name.Item) || _values[name.Index] == Value(name.Item, request));
 
     /// <summary>Both select by the same headers with the same values.</summary>
     public bool IsSameAs(VaryKey other) => _names.SequenceEqual(other._names) && _values.SequenceEqual(other._values);

@@ -39,6 +39,9 @@ internal static class ReportCommands
             ["distribution", "path", "requests", "hits", "errors", "fetched again", "unchanged"],
             .. paths.Select(each => (string[])[each.Distribution, each.Path, $"{each.Requests}", Share(each.Hits, each.Requests), $"{each.Errors}", $"{each.Unchanged + each.Changed}", $"{each.Unchanged}"]),
         ]));
+        terminal.Print(paths.Where(each => each.PersonalHeader is not null).Select(each =>
+            $"{each.Path} of {each.Distribution} got no copy for a request with the header {each.PersonalHeader}; "
+            + "if its answers are for everybody, let the origin send Cache-Control: public, max-age=60"));
         return terminal.Print(paths.Where(each => each.ProposedSeconds is not null).Select(each =>
             $"{each.Path} is fetched again too early; try: actors distribution set {each.Distribution}{(each.Path == "*" ? "" : $" --path '{each.Path}'")} min-time={each.ProposedSeconds}s"));
     }, hasGroup: false);

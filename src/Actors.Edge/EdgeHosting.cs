@@ -36,7 +36,7 @@ public static class EdgeHosting
             return services.AddCheckedNode(config, node).AddNetwork(network);
         }
 
-        string[] ofServer = ["http", "management-port", "limits"];
+        string[] ofServer = ["http", "management-port", "limits", "proxy-protocol"];
         var block = SingleEdgeSettings.BlockOf(config, [], ofServer);
         if (Array.Find(ofServer, block.Has) is { } key)
             throw block.Fault(key, "is for 'actors edge serve': an application sets the ports and limits of its own server");

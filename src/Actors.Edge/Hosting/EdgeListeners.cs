@@ -98,7 +98,11 @@ internal sealed class EdgeListeners : IHostLifetime
                 server.Listen(own.EndPoint, listen =>
                 {
                     if (key != "peers")
+                    {
                         listen.Use(Viewers.TrackAsync);
+                        listen.UseProxyProtocol(_node.Settings.Local);
+                    }
+
                     configure(listen);
                 });
             }

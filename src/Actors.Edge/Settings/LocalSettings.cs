@@ -17,6 +17,7 @@ internal sealed record LocalSettings
     [
         "memory", "disk", "max-object", "max-variants", "stale-if-unreachable", "max-origin-connections", "max-origin-streams",
         "max-waiting", "limits", "trusted-proxies", "trusted-headers", "harmless-headers", "buckets", "origin-authority", "access-log",
+        "proxy-protocol",
     ];
 
     private const long DefaultBody = 100 << 20;
@@ -33,6 +34,9 @@ internal sealed record LocalSettings
     public AccessLogSettings? AccessLog { get; private init; }
 
     public TrustedProxies TrustedProxies { get; init; } = TrustedProxies.None;
+
+    /// <summary>Each connection from one of the <see cref="TrustedProxies"/> begins with a header of the PROXY protocol.</summary>
+    public bool RequiresProxyHeader { get; private init; }
 
     public HarmlessHeaders Harmless { get; init; } = HarmlessHeaders.Common;
 
@@ -51,11 +55,15 @@ internal sealed record LocalSettings
             Size = cache => ReadSizes(block, cache, maxObject),
             Limit = server => ReadLimits(limits, server),
             TrustedProxies = ForwardingSettings.ReadTrustedProxies(block),
+            RequiresProxyHeader = block.Switch("proxy-protocol", false),
             Harmless = ForwardingSettings.ReadHarmlessHeaders(block),
             AccessLog = ReadAccessLog(block.Block("access-log", "file", "format"), isEdge),
             Buckets = block.Block("buckets").Names.ToDictionary(name => name, name => BucketSettings.Read(block.Block("buckets"), name)),
             Authorities = isEdge && block.Has("origin-authority") ? ReadAuthorities(block, "origin-authority") : [],
         };
+
+        if (settings is { RequiresProxyHeader: true, TrustedProxies.Networks: [] })
+            throw block.Fault("proxy-protocol", "needs trusted-proxies: list the addresses of the balancers there");
 
         // A wrong value is reported now.
         settings.CreateCache();

@@ -85,12 +85,17 @@ internal static class EdgeServer
         settings.Edge.Local.Limit(server.Limits);
         server.Listen(new NodeAddress(settings.Host, settings.Port).EndPoint, listen =>
         {
+            listen.UseProxyProtocol(settings.Edge.Local);
             if (settings.HasTls)
                 listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => new(TlsFor(hello.ClientHelloInfo, settings)) });
             listen.UseHttpCacheHits();
         });
         if (settings.PlainPort is { } plain)
-            server.Listen(new NodeAddress(settings.Host, plain).EndPoint, listen => listen.UseHttpCacheHits());
+        {
+            server.Listen(
+                new NodeAddress(settings.Host, plain).EndPoint, listen => listen.UseProxyProtocol(settings.Edge.Local).UseHttpCacheHits());
+        }
+
         server.Listen(IPAddress.Loopback, management);
     }
 

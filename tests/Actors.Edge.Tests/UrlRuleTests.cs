@@ -132,6 +132,19 @@ public sealed class UrlRuleTests
         Assert.Equal(2, edge.Asked.Count);
     }
 
+    [Theory]
+    [InlineData("/files/a+b.zip", "/files/a%2Bb.zip")]
+    [InlineData("/files/a%2Bb.zip", "/files/a+b.zip")]
+    [InlineData("/c%2B%2B/*", "/c++/*")]
+    public void An_invalidation_may_spell_the_new_path_otherwise_than_its_rewrite(string to, string target)
+    {
+        using var network = new TestNetwork($$"""rewrites = [{ path = "/latest*", to = "{{to}}" }]""");
+        network.Get("e1", "/latest");
+        network.Content = "new";
+        network.Invalidate(target);
+        Assert.Equal("new", network.Get("e1", "/latest"));
+    }
+
     [Fact]
     public void A_changed_rewrite_uses_no_earlier_copy()
     {

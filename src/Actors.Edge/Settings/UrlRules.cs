@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Actors.Hosting.Configuration;
+using Actors.HttpCache.Storage;
 using Actors.HttpCache.Values;
 using Akka.Configuration;
 
@@ -77,7 +78,12 @@ internal sealed class UrlRules
         if (IsEmpty || !target.StartsWith('/'))
             return [];
         var path = UrlText.Of(new Uri($"http://host{target}")).Split('?')[0];
-        return _rules.Select(rule => rule.SourceOf(path)).OfType<string>().Distinct();
+        var name = PurgeName.Of(path);
+        return _rules.SelectMany(rule => (string?[])[rule.SourceOf(path), AsPurged(rule).SourceOf(name)]).OfType<string>().Distinct();
+
+        // A purge covers all spellings of a path, and so also the spelling that the rule has.
+        static UrlRule AsPurged(UrlRule rule) =>
+            rule with { To = new PathPattern(PurgeName.Of(rule.To.Start), rule.To.End is { } end ? PurgeName.Of(end) : null) };
     }
 
     /// <summary>Follows one example of a redirect, as long as it stays with the distribution.</summary>

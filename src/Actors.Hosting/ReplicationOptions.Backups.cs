@@ -21,7 +21,7 @@ public sealed partial class ReplicationOptions
     /// <summary>Takes the last backup or increment at or before this time, in place of <see cref="RestoreBackup"/>.</summary>
     public DateTimeOffset? RestoreTime { get; set; }
 
-    /// <summary>The name or id of the cluster whose data is restored, if <see cref="RestoreFrom"/> has several.</summary>
+    /// <summary>Chooses a cluster by its name or id, if <see cref="RestoreFrom"/> has the backups of several.</summary>
     public string RestoreCluster { get; set; } = "";
 
     /// <summary>The groups and keyspaces of that backup that are left out.</summary>

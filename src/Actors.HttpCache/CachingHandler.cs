@@ -119,7 +119,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                         Stored = !isArriving && fetch.IsStored,
                         Collapsed = joined && !isArriving,
                         Left = fetch.IsStored ? answer.Freshness.LeftAt(now) : null,
-                        PersonalHeader = !joined && fetch.PersonalHeader is { } name && HarmlessHeaders.IsPlainName(name) ? name : null,
+                        PersonalHeader = joined ? null : fetch.PersonalHeader,
                     };
                     if (status.PersonalHeader is { } personal)
                         origin.ReportPersonal(personal);

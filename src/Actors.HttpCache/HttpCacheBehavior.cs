@@ -88,7 +88,10 @@ public sealed class HttpCacheBehavior
 
         // The time that a response has spent in the origin's own cache does not count against the maximum.
         var spent = AgesFromArrival ? freshness.OriginAge : freshness.StatedAge;
-        lifetime = lifetime < minTime ? minTime : lifetime - spent > MaxTime ? MaxTime + spent : lifetime;
+        if (lifetime < minTime)
+            lifetime = minTime;
+        else if (lifetime - spent > MaxTime)
+            lifetime = MaxTime + spent;
         return freshness with { Lifetime = lifetime, IsImposed = isImposed };
     }
 }

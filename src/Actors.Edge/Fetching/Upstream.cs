@@ -67,7 +67,7 @@ internal sealed class Upstream
         var response = await Origins.SendAsync(request, visit, cancellation);
         OriginAnswer.PrepareForEdges(response, visit.Route.Behavior);
         if (request.Fetch is not null && OriginAnswer.VersionOf(response) is { } version)
-            visit.Route.Log.Fetched(visit.Target, version, ObeysMinTime(request.Headers, response), _node.Time.GetElapsedTime(0));
+            visit.Route.Log.Fetched(visit.Target, version, () => ObeysMinTime(request.Headers, response), _node.Time.GetElapsedTime(0));
         if (!Invalidation.IsSafe(request.Method.Method) && visit.Route.Behavior.Cache.IsCached)
         {
             if (_changed.Count >= MaxChanged)
@@ -81,7 +81,17 @@ internal sealed class Upstream
     private bool ObeysMinTime(IHeaderDictionary request, HttpResponseMessage response)
     {
         const int Ok = StatusCodes.Status200OK;
-        var (headers, now) = (ReceivedHeaders.Of(response), _node.Time.GetUtcNow());
+        IHeaderDictionary headers;
+        try
+        {
+            headers = ReceivedHeaders.Of(response);
+        }
+        catch (HttpRequestException)
+        {
+            return false;       // the fetch refuses such a response too, and frees its connection
+        }
+
+        var now = _node.Time.GetUtcNow();
         var freshness = Freshness.Of(Ok, headers, now, now);
         var isAlwaysAsked = freshness.AlwaysValidate || CacheControl.OfRequest(request).NoCache;
         return !isAlwaysAsked && Storability.Allows(request, Ok, headers, freshness)

@@ -75,8 +75,8 @@ internal sealed class PathLog(string distribution, string path)
 
     /// <summary>The origin has sent or confirmed an object.</summary>
     /// <param name="version">Its <c>ETag</c> or <c>Last-Modified</c>.</param>
-    /// <param name="isAvoidable">A <c>min-time</c> would let this response answer later requests.</param>
-    public void Fetched(string target, string version, bool isAvoidable, TimeSpan now)
+    /// <param name="isAvoidable">A <c>min-time</c> would let this response answer later requests. Asked only for a repeat.</param>
+    public void Fetched(string target, string version, Func<bool> isAvoidable, TimeSpan now)
     {
         var (key, seen) = (string.GetHashCode(target), string.GetHashCode(version));
         lock (_objects)
@@ -87,7 +87,7 @@ internal sealed class PathLog(string distribution, string path)
                 _fetches = known.Version == seen
                     ? _fetches with { Unchanged = _fetches.Unchanged + 1, LongestUnchanged = Math.Max(_fetches.LongestUnchanged, seconds) }
                     : _fetches with { Changed = _fetches.Changed + 1, ShortestLife = Math.Min(_fetches.ShortestLife ?? seconds, seconds) };
-                if (known.Version == seen && !isAvoidable)
+                if (known.Version == seen && !isAvoidable())
                     _fetches = _fetches with { Unavoidable = _fetches.Unavoidable + 1 };
             }
             else if (_objects.Count >= MaxObjects)

@@ -34,7 +34,7 @@ internal sealed partial class HeaderRules(HeaderRules.Rule[] rules)
         {
             if (!rule.ActsOn(status) || (rule.IsDefault && response.ContainsKey(rule.Name)))
                 continue;
-            var keepsCodings = rule.WouldDropCodings && NamesCodings(response.Vary.ToString());
+            var keepsCodings = rule.WouldDropCodings && AcceptedCodings.AreInVary(response.Vary);
             response[rule.Name] = rule.Value;
             if (keepsCodings)
                 AcceptedCodings.AddToVary(response);
@@ -54,8 +54,8 @@ internal sealed partial class HeaderRules(HeaderRules.Rule[] rules)
                 i--;
             if (i < 0 || (stays[i] = rules[i].IsDefault || !rules[i].ActsOn(status)))
                 output.Write(lines[..end]);
-            else
-                keepsCodings |= rules[i].WouldDropCodings && NamesCodings(Encoding.Latin1.GetString(lines[(name.Length + 1)..end]).Trim());
+            else if (rules[i].WouldDropCodings)
+                keepsCodings |= AcceptedCodings.AreInVary(Encoding.Latin1.GetString(lines[(name.Length + 1)..end]).Trim());
             lines = lines[end..];
         }
 
@@ -97,8 +97,6 @@ internal sealed partial class HeaderRules(HeaderRules.Rule[] rules)
 
     public override string ToString() => string.Join(',', rules.Select(rule => $"{rule.Name}{(rule.IsDefault ? '?' : ':')}{rule.Value}"));
 
-    private static bool NamesCodings(string vary) => HeaderList.Split(vary).Contains("Accept-Encoding", StringComparer.OrdinalIgnoreCase);
-
     private static IEnumerable<Rule> RulesOf(SettingsBlock block) =>
     [
         .. Values(block, "set"),
@@ -131,7 +129,7 @@ internal sealed partial class HeaderRules(HeaderRules.Rule[] rules)
 
         /// <summary>A cache in front would then give a compressed body to clients that cannot read it.</summary>
         public bool WouldDropCodings { get; } =
-            Name.Equals("Vary", StringComparison.OrdinalIgnoreCase) && Value is not null && !NamesCodings(Value);
+            Name.Equals("Vary", StringComparison.OrdinalIgnoreCase) && Value is not null && !AcceptedCodings.AreInVary(Value);
 
         /// <summary>An error keeps its own lifetime, so that no browser remembers a 404 for a year.</summary>
         public bool ActsOn(int status) => status < 400 || !_isLifetime;

@@ -68,7 +68,8 @@ internal sealed partial record UrlRule(string? Host, PathPattern From, PathPatte
         var path = url[start..end];
         var isOnOtherServer = path.StartsWith("//", StringComparison.Ordinal);
         var knowsPrefix = From.Start.Length > To.Start.Length && From.Fits(path);
-        return !Reverses || !To.HasStar || !To.Fits(path) || isOnOtherServer || knowsPrefix
+        var isReversible = Reverses && To.HasStar && To.Fits(path);
+        return !isReversible || isOnOtherServer || knowsPrefix
             ? url
             : url[..start] + WithOneSlash(From.With(To.StarIn(path))) + url[end..];
     }

@@ -56,7 +56,8 @@ internal sealed class Fetch
     public bool IsPersonal { get; set; }
 
     /// <summary>The name of a request header without which the response would have been stored.</summary>
-    public string? PersonalHeader { get; set; }
+    /// <remarks>A name that would need quotes is left out, because it goes into a header and a line.</remarks>
+    public string? PersonalHeader { get; set => field = value is not null && HarmlessHeaders.IsPlainName(value) ? value : null; }
 
     /// <summary>The response is an error that is not stored. Waiting clients get it, unless a header may say who they are.</summary>
     public bool IsSharedError { get; set; }

@@ -19,9 +19,11 @@ internal static class AcceptedCodings
         bool IsWanted(string coding) => Quality(list, coding) is > 0 and var quality && quality >= gzip;
     }
 
+    public static bool AreInVary(StringValues vary) => HeaderList.Split(vary).Contains("Accept-Encoding", StringComparer.OrdinalIgnoreCase);
+
     public static void AddToVary(IHeaderDictionary response)
     {
-        if (!HeaderList.Split(response.Vary).Contains("Accept-Encoding", StringComparer.OrdinalIgnoreCase))
+        if (!AreInVary(response.Vary))
             response.Append("Vary", "Accept-Encoding");
     }
 

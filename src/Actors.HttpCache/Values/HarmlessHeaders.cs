@@ -36,7 +36,7 @@ internal sealed class HarmlessHeaders(IReadOnlyList<string> patterns)
     /// <summary>Each header that the origin has seen is harmless, or in the key of its response.</summary>
     public bool AreAllOutsideKey(IHeaderDictionary request, IHeaderDictionary response) => PersonalOutsideKey(request, response) is null;
 
-    /// <summary>The name of a header that may have told the origin who asks, and that the key of the response lacks.</summary>
+    /// <summary>Names a personal header of the request that is not in the key of the response. Null for none.</summary>
     public string? PersonalOutsideKey(IHeaderDictionary request, IHeaderDictionary response)
     {
         var isForOneSite = response.AccessControlAllowOrigin is { Count: > 0 } allowed && allowed == request.Origin;
@@ -50,5 +50,8 @@ internal sealed class HarmlessHeaders(IReadOnlyList<string> patterns)
         || name.StartsWith("Sec-Fetch-", StringComparison.OrdinalIgnoreCase)
         || name.StartsWith("Sec-CH-", StringComparison.OrdinalIgnoreCase)
         || EndToEnd.EndsHere(name)
-        || patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name));
+        || FitsPattern(name);
+
+    /// <summary>A method of its own, so that the common names cost no closure.</summary>
+    private bool FitsPattern(string name) => patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name));
 }

@@ -29,7 +29,7 @@ internal sealed class IncrementRules
     /// <summary>Gets each increment that has equalled its witness.</summary>
     public event Action<Manifest>? Matched;
 
-    /// <summary>The increments that are not too old, oldest first. One whose node died before its record may lack its chain.</summary>
+    /// <summary>The recorded increments that are not too old, oldest first. An unrecorded one may lack its chain.</summary>
     public IEnumerable<Manifest> Kept => _seen.Values.Where(point => _recorded.Contains(point.Id) && _lastFullTime - point.Time <= _keep);
 
     public BackupCipher Cipher => _bucket.Direct.Cipher;

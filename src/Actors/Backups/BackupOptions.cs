@@ -77,7 +77,7 @@ public sealed record RestoreOptions
     /// <summary>Takes the last backup or increment at or before this time. It excludes <see cref="Backup"/>.</summary>
     public DateTimeOffset? Time { get; init; }
 
-    /// <summary>The name or id of the cluster whose data is restored, if the target has several.</summary>
+    /// <summary>Chooses a cluster by its name or id, if the target has the backups of several.</summary>
     public string? Cluster { get; init; }
 
     /// <summary>Another name for the selected group, keyspace or journal.</summary>

@@ -4,7 +4,7 @@ namespace Actors.Backups;
 
 /// <summary>Decides which chains of one cluster stay. A chain goes as a whole, when its last point is too old.</summary>
 /// <param name="Expired">The files of the chains that go, the newest increments first. So each one that is left can be restored.</param>
-/// <param name="Kept">The ids of the full backups whose chains stay. Null when the target does not show its chains.</param>
+/// <param name="Kept">These full backups keep their chains. Null if the target does not list chains.</param>
 internal sealed record ChainRetention(List<string> Expired, HashSet<string>? Kept)
 {
     /// <param name="inUse">The ids of the full backups that may still get increments.</param>

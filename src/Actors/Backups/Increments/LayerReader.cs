@@ -58,8 +58,10 @@ internal sealed class LayerReader(BackupRepository repository, StepMeter meter, 
             }
 
             lastKey = key;
-            var hasMore = await cursor.MoveNextAsync().ConfigureAwait(false);
-            cursor = hasMore ? heap.EnqueueDequeue(cursor, cursor) : heap.Count > 0 ? heap.Dequeue() : null;
+            if (await cursor.MoveNextAsync().ConfigureAwait(false))
+                cursor = heap.EnqueueDequeue(cursor, cursor);
+            else
+                cursor = heap.Count > 0 ? heap.Dequeue() : null;
         }
 
         await take(batch).ConfigureAwait(false);

@@ -17,8 +17,8 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
     private static readonly TimeSpan RestorePause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(5);
 
-    private readonly Schedule _backups = new(parts.Time);
-    private readonly Schedule _increments = new(parts.Time);
+    private readonly BackupSchedule _backups = new(parts.Time);
+    private readonly BackupSchedule _increments = new(parts.Time);
     private string _whyNotRestored = "";
     private int? _process;
 
@@ -144,7 +144,8 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
     {
         var isNeeded = Plan.IncrementEvery is not null && Increments is { NeedsBase: true } wish && wish.Base == record.Base;
         var isUrgent = isNeeded || record.Failure.Length > 0;
-        return _backups.IsDue(record, isUrgent && RetryAfter < Plan.Every ? RetryAfter : Plan.Every!.Value) && HasDataToSave;
+        var interval = isUrgent && RetryAfter < Plan.Every ? RetryAfter : Plan.Every!.Value;
+        return _backups.IsDue(record, interval) && HasDataToSave;
     }
 
     private bool IsIncrementDue(BackupRecord record)

@@ -1,7 +1,7 @@
 namespace Actors.Clustering;
 
 /// <summary>Decides on one node when a backup or an increment is due.</summary>
-internal sealed class Schedule(TimeProvider time)
+internal sealed class BackupSchedule(TimeProvider time)
 {
     private DateTimeOffset? _scheduledAt;       // as this node saw it last
     private TimeSpan _notBefore;

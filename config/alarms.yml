@@ -112,6 +112,10 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations: { summary: "{{ $value }} orders of a certificate for {{ $labels.host }} have failed; 'actors edges status' or the edge's log says why" }
+      - alert: ActorsSiteTrafficHigh  # only for a distribution with traffic-alarm; each edge reports the sum that it has learned last
+        expr: max by (job, distribution, period) (actors_site_sent_bytes) > max by (job, distribution, period) (actors_site_sent_alarm_bytes)
+        labels: { severity: warning }
+        annotations: { summary: "The viewers of {{ $labels.distribution }} have got {{ $value | humanize }}B in this {{ $labels.period }}; see 'actors budget'" }
 
       # Fast failover
       - alert: ActorsEntitiesPause

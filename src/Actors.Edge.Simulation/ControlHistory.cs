@@ -47,6 +47,8 @@ internal sealed class ControlHistory(TestKit.Simulation simulation, TimeSpan ahe
     {
         private readonly ControlMachine _machine = new();
 
+        public byte HighestLevel => _machine.HighestLevel;
+
         public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply) =>
             _machine.Apply(command, new Context(context, history, Json.Read<ControlRequest>(command).Operation is ControlOperation.Create), reply);
 

@@ -89,9 +89,11 @@ public sealed class NetworkSwarm
             _simulation.RunFor(Duration);
             _simulation.Heal();
             _isCalm = true;
-            End(edges);
+            var hosts = End(edges);
             if (_site.Pool.IsUsed)
                 CheckPool(edges[_settings.Edges[0].Name]);
+            if (_site.Routes.IsUsed)
+                _site.Routes.Check(edges, hosts, Await, () => _history.Last);
         }
         catch (SimulationFailedException e)
         {
@@ -106,7 +108,8 @@ public sealed class NetworkSwarm
         : new FaultMix { Nodes = [.. _simulation.Nodes.Select(node => node.Id)], Duration = Duration, Kinds = Kinds }.Draw(random);
 
     /// <summary>Without faults, all edges catch up. Then a crowd for a new object causes one request to the origin, or one for each region without a shield.</summary>
-    private void End(SimEdges edges)
+    /// <returns>The edges that remain.</returns>
+    private List<SimHost> End(SimEdges edges)
     {
         _simulation.RunFor(_settings.PeerTimeout);      // questions from the time of the faults end
         Await("Joins And Decommissions End", () => _churn is null || (!_churn.IsBusy && _churn.Remaining() is not null));
@@ -123,6 +126,7 @@ public sealed class NetworkSwarm
         var regions = hosts.DistinctBy(host => host.Node.Settings.Region).Count();
         if (_site.IsReliable && _history.Last == last && _site.ColdFetches > (_site.HasShield ? 1 : regions))
             _simulation.Fail("One Fetch", $"the origin got {_site.ColdFetches} requests for one object");
+        return hosts;
     }
 
     private void CheckPool(SimHost host)
@@ -142,9 +146,12 @@ public sealed class NetworkSwarm
 
     private async Task ViewAsync(SimHost host)
     {
+        _site.Routes.Add(host);
         while (!_isCalm)
         {
             host.Process.Begin(() => _viewers.GetAsync(host, SwarmViewers.Paths[_random.Next(SwarmViewers.Paths.Length)]));
+            if (_site.Routes.IsUsed && _random.Chance(0.3))
+                host.Process.Begin(() => _site.Routes.WriteAsync(host));
             await Task.Delay(TimeSpan.FromMilliseconds(1 + _random.Next(400)), host.Process.Time);
         }
     }

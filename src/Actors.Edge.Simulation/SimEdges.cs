@@ -53,6 +53,9 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
     /// <summary>Nodes that never answer. With any, an edge is a full node, which looks for the control group among them too.</summary>
     public IReadOnlyList<NodeId> DeadNodes { get; init; } = [];
 
+    /// <summary>How much later some edges answer at the addresses that DNS names.</summary>
+    public Dictionary<string, TimeSpan> PublicDelays { get; } = [];
+
     public SimHost this[string name] => _hosts[name];
 
     public IEnumerable<SimHost> Hosts => _hosts.Values;

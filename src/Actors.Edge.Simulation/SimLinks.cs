@@ -2,7 +2,9 @@ using System.Net;
 using Actors.Edge.Control;
 using Actors.Edge.Fetching;
 using Actors.Edge.Peers;
+using Actors.Edge.Serving;
 using Actors.Edge.Settings;
+using Actors.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -46,10 +48,22 @@ internal sealed class SimLinks(SimProcess process, SimEdges edges) : IEdgeLinks
     public Task<News?> NewsAsync(EdgeAddress edge, long after, TimeSpan timeout) =>
         AskAsync(edge, "news", () => edges[edge.Name].Edge!.Follower.NewsForAsync(after, process.Context.Id.Value), timeout);
 
+    public async Task<bool> ProbeAsync(EdgeAddress edge, NodeAddress address, TimeSpan timeout)
+    {
+        return await AskAsync(edge, "probe", AnswerAsync, timeout) is { IsSuccessStatusCode: true };
+
+        async Task<HttpResponseMessage?> AnswerAsync()
+        {
+            var host = edges[edge.Name];
+            await Task.Delay(edges.PublicDelays.GetValueOrDefault(edge.Name), host.Process.Time);
+            return await ServeAsync(new(HttpMethod.Get, $"http://{address}{SiteServer.HealthPath}"), host.Edge!.ServeViewerAsync);
+        }
+    }
+
     public Task<HttpResponseMessage> SendAsync(EdgeAddress edge, Func<string, HttpRequestMessage> request, CancellationToken cancellation)
     {
         var sent = request($"http://{edge.Name}");
-        return process.CallAsync(edge.Name, $"GET {sent.RequestUri!.PathAndQuery}", AnswerAsync, cancellation);
+        return process.CallAsync(edge.Name, $"{sent.Method} {sent.RequestUri!.PathAndQuery}", AnswerAsync, cancellation);
 
         Task<HttpResponseMessage> AnswerAsync() => ServeAsync(sent, edges.OtherVersion ?? edges[edge.Name].Edge!.ServePeerAsync);
     }

@@ -23,6 +23,7 @@ internal sealed class SwarmSite
     private readonly double _failures;
     private readonly bool _hasBudget;
     private readonly bool _hasSecond;
+    private readonly bool _hasSecondCopy;
 
     public SwarmSite(TestKit.Simulation simulation, ControlHistory history)
     {
@@ -32,10 +33,12 @@ internal sealed class SwarmSite
         _slowestMs = _random.Chance(0.5) ? 20 : 1_500;
         _maxAge = _random.Chance(0.8) ? 3_600 : 3;
         _failures = _random.Chance(0.7) ? 0 : _random.NextDouble();
-        Pool = new SwarmPool(simulation);
+        (Pool, Routes) = (new SwarmPool(simulation), new SwarmRoutes(simulation));
+        _hasSecondCopy = _random.Chance(0.3);
     }
 
     public SwarmPool Pool { get; }
+    public SwarmRoutes Routes { get; }
     public bool Asks { get; }
     public bool HasShield { get; }
 
@@ -52,8 +55,10 @@ internal sealed class SwarmSite
         ["second-origin"] = _hasSecond ? "http://second" : null,
         ["budget"] = _hasBudget ? Budget : null,
         ["shield"] = HasShield ? "eu" : null,
+        ["second-copy"] = _hasSecondCopy ? "on" : null,
         ["when-cut-off"] = Asks ? "ask" : "serve",
-        ["behaviors"] = new JsonArray([new JsonObject { ["path"] = "/private", ["signed-by"] = "readers" }, .. SwarmPool.Behaviors]),
+        ["behaviors"] = new JsonArray(
+            [new JsonObject { ["path"] = "/private", ["signed-by"] = "readers" }, .. SwarmPool.Behaviors, .. SwarmRoutes.Behaviors]),
     };
 
     public static bool IsNamedBy(string target, string path) => target == path || target == $"tag:{path[^1]}" || (target[^1] == '*' && path.StartsWith(target[..^1], StringComparison.Ordinal));
@@ -64,6 +69,8 @@ internal sealed class SwarmSite
     {
         if (SwarmPool.Has(request.RequestUri!))
             return await Pool.AnswerAsync(from, request.RequestUri!, cancellation);
+        if (SwarmRoutes.Has(request.RequestUri!))
+            return await Routes.AnswerAsync(from, request, cancellation);
         var (isFirst, path) = (request.RequestUri!.Host == "first", request.RequestUri.AbsolutePath);
         if (isFirst && path != "/cold" && _random.Chance(_failures))
             throw new HttpRequestException("the origin refuses the connection");

@@ -42,9 +42,13 @@ internal sealed class NetworkNode
     public bool IsControl =>
         (_cluster.Root?.Local.HoldersOf(_group.Id) ?? _cluster.SettingsOf(_group.Id)?.InitialMembers ?? []).Contains(_cluster.Id);
 
+    /// <summary>The few nodes that judge roll-outs or are no edges always have fresh reports of all edges, and probe them.</summary>
+    public bool WatchesAll => IsControl || Settings.Self is null;
+
     public void Start()
     {
         Repeat(BeginRoundAsync);
+        Repeat(ProbeAddressesAsync, pauses: 2);
         RepeatAsControl(new RollOuts(Control, Roster, Edges, Settings, Time).LookAsync);
     }
 
@@ -73,9 +77,17 @@ internal sealed class NetworkNode
     /// <summary>Waits for no answer, so that silent edges do not delay the next round.</summary>
     private Task BeginRoundAsync()
     {
-        // The few nodes that judge roll-outs or are no edges always have fresh reports of all edges.
-        foreach (var edge in Edges.Rounds.Next(Edges.All, asksAll: IsControl || Settings.Self is null))
+        foreach (var edge in Edges.Rounds.Next(Edges.All, asksAll: WatchesAll))
             Jobs.Start(nameof(Edges.ProbeInTurnAsync), _ => Edges.ProbeInTurnAsync(edge));
+        return Task.CompletedTask;
+    }
+
+    private Task ProbeAddressesAsync()
+    {
+        if (WatchesAll)
+            return Task.WhenAll(Edges.All.Where(edge => edge.TakesWork).Select(Edges.ProbeAddressesAsync));
+        foreach (var edge in Edges.All)
+            edge.Probes = [];       // the control group may have moved away
         return Task.CompletedTask;
     }
 

@@ -8,7 +8,7 @@ namespace Actors.HttpCache;
 public sealed class HttpCacheBehavior
 {
     /// <summary>The paths, such as <c>/images/*.jpg</c>: <c>*</c> stands for any text, <c>?</c> for one character, and letter case matters.</summary>
-    public string Path { get; set; } = "*";
+    public string Path { get; set => (field, Pattern) = (value, PathForm.OfPattern(value ?? "")); } = "*";
 
     /// <summary>False lets each request through to the origin and stores nothing.</summary>
     public bool IsCached { get; set; } = true;
@@ -27,6 +27,9 @@ public sealed class HttpCacheBehavior
 
     /// <summary>False keeps the clients' cookies from the origin, and the origin's <c>Set-Cookie</c> from the clients.</summary>
     public bool ForwardsCookies { get; set; } = true;
+
+    /// <summary><see cref="Path"/> in its <see cref="PathForm"/>.</summary>
+    internal string Pattern { get; private set; } = "*";
 
     /// <summary>Null for all parts.</summary>
     internal NameFilter? Query { get; set; }
@@ -59,7 +62,7 @@ public sealed class HttpCacheBehavior
             throw new ArgumentException($"{nameof(DefaultTime)} is {DefaultTime}; it must be 0 or more.");
     }
 
-    internal bool Matches(ReadOnlySpan<char> path) => FileSystemName.MatchesSimpleExpression(Path, path, ignoreCase: false);
+    internal bool Matches(ReadOnlySpan<char> path) => FileSystemName.MatchesSimpleExpression(Pattern, PathForm.Of(path), ignoreCase: false);
 
     /// <summary>Removes the query parts that do not belong to the URL.</summary>
     internal void Apply(HttpRequest request)

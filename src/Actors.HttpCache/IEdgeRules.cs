@@ -38,4 +38,6 @@ internal interface IHitRoute
     void WriteHeaders(int status, ReadOnlySpan<byte> lines, IBufferWriter<byte> output);
 
     void CountHit();
+
+    void CountSent(long bytes);
 }

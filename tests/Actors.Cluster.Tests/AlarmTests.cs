@@ -21,7 +21,7 @@ public partial class AlarmTests(ITestOutputHelper output)
         "actors_broadcast_refused_total", "actors_delivery_refused_total", "actors_certificate_remaining_seconds",
         "actors_backlog_age_seconds", "actors_backlog_items", "actors_projection_failing", "actors_projection_lag_seconds",
         "actors_site_certificate_remaining_seconds", "actors_site_certificate_lifetime_seconds", "actors_site_certificate_failures",
-        "actors_failover_eviction_duration_seconds",
+        "actors_site_sent_bytes", "actors_site_sent_alarm_bytes", "actors_failover_eviction_duration_seconds",
     ];
 
     /// <summary>Only an application with an import has these. <c>ImportClusterTests</c> finds them there.</summary>

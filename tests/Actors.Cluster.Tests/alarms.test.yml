@@ -260,6 +260,18 @@ tests:
       - { expr: *hosts, eval_time: 29m }
       - { expr: *hosts, eval_time: 31m, exp_samples: [{ labels: '{alertname="ActorsSiteCertificateOrdersFail",host="wrong"}', value: 1 }] }
 
+  - name: Traffic above its alarm raises one alarm for all edges, until the period ends
+    interval: 1m
+    input_series:
+      - { series: 'actors_site_sent_bytes{distribution="d",period="day",instance="e1"}', values: '50x9 150x9 0x9' }
+      - { series: 'actors_site_sent_bytes{distribution="d",period="day",instance="e2"}', values: '50x19 0x9' }
+      - { series: 'actors_site_sent_bytes{distribution="d",period="month",instance="e1"}', values: '900x29' }
+      - { series: 'actors_site_sent_alarm_bytes{distribution="d",period="day",instance="e1"}', values: '100x29' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 9m }
+      - { expr: *firing, eval_time: 11m, exp_samples: [{ labels: '{alertname="ActorsSiteTrafficHigh"}', value: 1 }] }
+      - { expr: *firing, eval_time: 21m }
+
   - name: An eviction raises one alarm for all members that saw it, and a slow one a second alarm
     interval: 15s
     input_series:

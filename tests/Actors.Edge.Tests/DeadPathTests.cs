@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Actors.Edge.Tests;
 
 public sealed class DeadPathTests
@@ -7,30 +9,105 @@ public sealed class DeadPathTests
     private int _objects;
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Misses_go_through_another_region_until_the_direct_path_works_again(bool isSilent)
+    [InlineData("")]
+    [InlineData("cache = off")]
+    [InlineData("shield = us")]
+    public void Misses_go_through_another_region_until_the_direct_path_works_again(string settings)
     {
-        using var network = new TestNetwork("origin-timeout = 1 s");
-        Break(network, America, isSilent);
+        using var network = new TestNetwork($"origin-timeout = 1 s, {settings}");
+        Break(network, America, isSilent: true);
         Miss(network, rounds: 12);
 
         Assert.Equal(["old"], Miss(network, rounds: 8).Distinct());
         Assert.DoesNotContain(network.Asked, asked => America.Contains(asked.Edge));
 
-        Break(network, [], isSilent);
+        Break(network, [], isSilent: true);
         network.Wait(31);
         Miss(network, rounds: 8);
-        Assert.Equal(8, network.Asked.Count(asked => America.Contains(asked.Edge)));
+        Assert.Equal(settings == "shield = us" ? 16 : 8, network.Asked.Count(asked => America.Contains(asked.Edge)));
+    }
+
+    [Theory]
+    [InlineData("GET")]
+    [InlineData("POST")]
+    public void Without_a_connection_even_the_first_request_takes_the_detour_and_the_origin_sees_it_as_usual(string method)
+    {
+        using var network = new TestNetwork("methods = all, cache = off, origin-headers.set.X-Key = k");
+        string[] headers = ["Cookie: a=1", "X-HTTP-Method-Override: PUT"];
+        network.Send("e1", method, "/a?b", headers);
+        Break(network, America, isSilent: false);
+
+        Assert.True(network.Send("e4", method, "/a?b", headers).IsSuccessStatusCode);
+
+        var (direct, relayed) = (network.Asked[0], network.Asked[^1]);
+        Assert.Equal(3, network.Asked.Count);
+        Assert.DoesNotContain(relayed.Edge, America);
+        Assert.Equal(Describe(direct), Describe(relayed));
+
+        static string Describe(Asked asked) => $"{asked.Request.Method} {asked.Target} "
+            + string.Join(", ", asked.Request.Headers.NonValidated.Select(header => $"{header.Key}: {header.Value}").Order());
+    }
+
+    [Fact]
+    public void A_write_that_may_have_arrived_is_not_sent_again()
+    {
+        using var network = new TestNetwork("methods = all");
+        network.Origin = (asked, _) => throw new HttpRequestException(
+            asked is { Edge: "e4", Target: "/relayed" } ? HttpRequestError.ConnectionError : HttpRequestError.ResponseEnded);
+
+        Assert.Equal(HttpStatusCode.BadGateway, network.Send("e4", "POST", "/direct").StatusCode);
+        Assert.Equal(HttpStatusCode.BadGateway, network.Send("e4", "POST", "/relayed").StatusCode);
+
+        var tries = network.Asked.Select(asked => (asked.Target, IsDirect: asked.Edge == "e4"));
+        Assert.Equal([("/direct", true), ("/relayed", true), ("/relayed", false)], tries);
+    }
+
+    [Fact]
+    public void An_idle_region_still_gives_its_copy()
+    {
+        using var network = new TestNetwork("origin-timeout = 1 s");
+        network.Get("e1", "/kept");
+        network.Wait(60);
+        Break(network, TestNetwork.Edges, isSilent: true);
+        foreach (var edge in America.Concat(America))
+            network.Get(edge, "/a", "If-Match: *");
+
+        Assert.Equal("old", network.Get("e4", "/kept"));
+    }
+
+    [Fact]
+    public void An_origin_that_refuses_all_gets_one_try_for_each_write_as_soon_as_the_regions_know()
+    {
+        using var network = new TestNetwork("methods = all");
+        Break(network, TestNetwork.Edges, isSilent: false);
+        Write();
+        network.Wait(1.5);
+        network.Asked.Clear();
+
+        Write();
+
+        Assert.Equal(20, network.Asked.Count);
+
+        void Write() =>
+            Assert.All(Enumerable.Range(0, 20), i => Assert.False(network.Send($"e{1 + (i % 5)}", "POST", "/").IsSuccessStatusCode));
+    }
+
+    [Fact]
+    public void A_distribution_can_forbid_detours()
+    {
+        using var network = new TestNetwork("detour = off");
+        Break(network, America, isSilent: false);
+
+        Assert.Equal(["502"], Miss(network, rounds: 8).Distinct());
     }
 
     [Fact]
     public void While_one_request_tries_a_dead_path_again_the_others_keep_the_detour()
     {
-        var paths = new Fetching.DeadPaths(TimeSpan.FromSeconds(30));
-        paths.Missed("o", TimeSpan.Zero);
+        var paths = new Fetching.DeadPaths();
+        paths.Missed("o", TimeSpan.Zero, TimeSpan.FromSeconds(30));
         Assert.False(paths.Contains("o", TimeSpan.Zero));
-        paths.Missed("o", TimeSpan.Zero);
+        paths.Missed("o", TimeSpan.Zero, TimeSpan.FromSeconds(30));
         Assert.False(paths.Contains("o", TimeSpan.FromSeconds(30)));
 
         paths.Tried("o", TimeSpan.FromSeconds(30));

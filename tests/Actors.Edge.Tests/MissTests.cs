@@ -112,7 +112,10 @@ public sealed class MissTests
     public void A_late_request_is_hedged_to_the_copy_of_another_edge()
     {
         using var network = new TestNetwork();
-        for (var i = 0; i < 80; i++)
+
+        // The quicker half is never late, so it earns a hedge and spends none.
+        network.LatencyMs = _ => network.Asked.Count <= 80 ? 50 : 1;
+        for (var i = 0; i < 160; i++)
             network.Get("e4", $"/{i}");
         var target = network.Asked.First(asked => asked.Edge == "e5").Target;
         network.Invalidate(target);

@@ -94,6 +94,7 @@ public sealed class SettingsTests
     [InlineData("listen = 8090", "listen has '8090': write IP addresses")]
     [InlineData("listen = \"[::1]:8090\"", "listen has '[::1]:8090'")]
     [InlineData("publish = \"::\"", "publish has '::'")]
+    [InlineData("weight = 10001", "weight = 10001 must be from 0 to 10000")]
     [InlineData("publish = [\"192.0.2.1\", \"192.0.2.2\"]", "publish has two addresses of one kind")]
     [InlineData("peers-listen = \"0.0.0.0\"", "peers-listen = 0.0.0.0 is refused")]
     public void A_wrong_address_of_an_edge_is_refused(string setting, string error) =>
@@ -108,6 +109,15 @@ public sealed class SettingsTests
         var edge = Network($"nodes.n1.listen = {listen}").Self!;
         Assert.Equal(addresses, string.Join(' ', EdgeHosts.At(edge.Hosts.Listen, edge.Viewers)));
     }
+
+    [Theory]
+    [InlineData("default { latitude = 91, longitude = 0 }", "latitude = 91 must be a number from -90 to 90")]
+    [InlineData("default { latitude = NaN, longitude = 0 }", "latitude = NaN must be a number")]
+    [InlineData("default { latitude = -1.5 }", "longitude is missing")]
+    [InlineData("default { latitude = 1, longitude = 1, country = Germany }", "is not the code of a country")]
+    [InlineData("mars { latitude = 1, longitude = 1 }", "is not a region with edges")]
+    public void A_wrong_place_of_a_region_is_refused(string setting, string error) =>
+        AssertRefused(error, () => Network($"places.{setting}"));
 
     [Fact]
     public void A_published_address_is_no_origin() => AssertRefused("is an edge or node", () =>

@@ -39,6 +39,36 @@ public sealed class SignatureTests : IDisposable
         Assert.Equal((true, false), (policy.Covers(covered), policy.Covers(other)));
     }
 
+    [Theory]
+    [InlineData("http://site.test/private/a?size=1", "old")]
+    [InlineData("http://old.test/private/a?size=1", "old")]
+    [InlineData("https://old.test/private/a", "old")]
+    [InlineData("https://site.test/moved/a", "403")]
+    [InlineData("https://old.test/private/other/a", "403")]
+    public void A_signed_URL_outlives_redirects_that_keep_its_path(string url, string answer)
+    {
+        Redirect();
+        url = _signer.Sign(url, Soon);
+
+        while (_network.Send("e1", "GET", url).Headers.Location is { } next)
+            url = new Uri(new Uri(url), next).AbsoluteUri;
+
+        Assert.Equal(answer, _network.Get("e1", url));
+    }
+
+    [Theory]
+    [InlineData("https://site.test/private/a", "https://old2.test/private/a")]
+    [InlineData("https://old2.test/private/a", "https://site.test/private/a")]
+    [InlineData("https://old.test/private/other/a", "https://site.test/private/other/a")]
+    [InlineData("https://site.test/open/a", "http://site.test/open/a")]
+    [InlineData("http://site.test/open/a", "https://site.test/open/a")]
+    public void A_signature_opens_no_URL_to_which_no_redirect_leads(string signed, string asked)
+    {
+        Redirect();
+
+        Assert.Equal("403", _network.Get("e1", asked + new Uri(_signer.Sign(signed, Soon)).Query));
+    }
+
     [Fact]
     public void Signed_URLs_and_cookies_share_one_copy_and_the_origin_sees_no_signature()
     {
@@ -124,4 +154,14 @@ public sealed class SignatureTests : IDisposable
         }, iter: 1_000);
 
     private string Cookies(AccessPolicy policy) => "Cookie: " + string.Join("; ", _signer.SignCookies(policy).Select(cookie => $"{cookie.Key}={cookie.Value}"));
+
+    private void Redirect() => _network.Set("""
+        hosts = [site.test, old.test, old2.test]
+        behaviors = [{ path = "/private/*", signed-by = readers, https-only = on }, { path = "/open/*", signed-by = readers }]
+        redirects = [
+          { host = old.test, path = "/private/other/*", to = "//site.test/private/*" }
+          { host = old.test, to = "//site.test/*" }
+          { path = "/moved/*", to = "/private/*" }
+        ]
+        """);
 }

@@ -57,6 +57,9 @@ internal sealed class TestNetwork : IDisposable
 
     public RequestDelegate? OtherVersion { get => _edges.OtherVersion; set => _edges.OtherVersion = value; }
 
+    /// <inheritdoc cref="SimEdges.PublicDelays"/>
+    public Dictionary<string, TimeSpan> PublicDelays => _edges.PublicDelays;
+
     public DistributionRecord Distribution => Run("c1", host => host.Node.Control.FindAsync(Host)).Distribution!;
 
     public SimHost this[string node] => _edges[node];

@@ -166,6 +166,27 @@ public sealed class DiskStoreTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task A_copy_from_before_hosts_were_in_keys_answers_its_own_host_until_it_is_removed()
+    {
+        var options = new HttpCacheOptions { DiskPath = _folder.FullName };
+        var (older, own) = (Key(0), new CacheKey($"{Key(0).Url}{CacheKey.HostMark}shop.test"));
+        using (var before = new ResponseStore(options, NullLoggerFactory.Instance))
+        {
+            var response = await ResponseAsync(1, 10, () => throw new InvalidOperationException());
+            await before.SaveAsync(older, response with { Vary = VaryKey.Of(NoHeaders, For("shop.test")) }, () => true);
+        }
+
+        using var store = new ResponseStore(options, NullLoggerFactory.Instance);
+
+        Assert.Null(await store.LoadAsync(new CacheKey($"{older.Url}{CacheKey.HostMark}other.test"), For("other.test")));
+        Assert.NotNull(await store.LoadAsync(own, For("shop.test")));
+        store.Remove(own);
+        Assert.False(store.IsOnDisk(own));
+
+        static HeaderDictionary For(string host) => new() { [VaryKey.Site] = $"http://{host}" };
+    }
+
     private static DiskStore Open(string folder, long capacity = 64 << 20) => new(folder, "", capacity, maxVariants: 4, Memory, NullLogger.Instance);
 
     /// <summary>Three groups of three URLs.</summary>

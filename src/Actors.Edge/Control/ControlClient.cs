@@ -69,6 +69,35 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
 
     public Task<Grant> DrawAsync(string origin, Draw draw) => SubmitAsync<Grant>(new(ControlOperation.Draw, origin) { Draw = draw }, Network.PeerTimeout);
 
+    public Task<bool> CountsTrafficAsync() => HasLevelAsync(TrafficLedger.Level, Network.PeerTimeout);
+
+    public Task<TrafficAccount[]> AddTrafficAsync(TrafficBatch batch) =>
+        SubmitAsync<TrafficAccount[]>(new(ControlOperation.AddTraffic, Network.Node) { Traffic = batch }, Network.PeerTimeout);
+
+    /// <summary>The traffic of each distribution that has had viewers in this month or the one before, or that has an alarm.</summary>
+    public async Task<List<(TrafficAccount Account, TrafficAlarm? Alarm)>> TrafficAsync(DateOnly today)
+    {
+        List<TrafficAccount> accounts = [];
+        for (var hasMore = await CountsTrafficAsync(); hasMore;)
+        {
+            var page = await QueryAsync<TrafficAccount[]>(new(ControlOperation.Traffic, accounts.LastOrDefault()?.Distribution ?? ""));
+            accounts.AddRange(page.Select(account => account.On(today)));
+            hasMore = page.Length == TrafficLedger.PageSize;
+        }
+
+        var records = (await NewsAsync(0)).Changes.Select(change => change.Distribution).OfType<DistributionRecord>().ToList();
+        var settings = records.ToDictionary(record => record.Id, record => record.Current?.Json);
+        return
+        [
+            .. from account in accounts.UnionBy(records.Select(record => new TrafficAccount(record.Id, today, 0, 0, 0)), IdOf)
+               let alarm = TryRead(settings.GetValueOrDefault(account.Distribution))?.Alarm
+               where alarm is not null || account.InMonth + account.InMonthBefore > 0
+               select (account, alarm),
+        ];
+
+        static string IdOf(TrafficAccount account) => account.Distribution;
+    }
+
     public Task<Change> SetCertificateAsync(HostCertificate record) =>
         SubmitAsync<Change>(new(ControlOperation.SetCertificate) { Certificate = record });
 
@@ -108,11 +137,11 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
     public IReadOnlyList<string> WarningsOf(Change change) =>
         TryRead(change.Distribution?.Editions().LastOrDefault()?.Json)?.WarningsAt(Network.Local) ?? [];
 
-    private async Task<bool> HasLevelAsync(byte level)
+    private async Task<bool> HasLevelAsync(byte level, TimeSpan? timeout = null)
     {
         try
         {
-            return await QueryAsync<int>(new(ControlOperation.Level)) >= level;
+            return await QueryAsync<int>(new(ControlOperation.Level), timeout) >= level;
         }
         catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
         {

@@ -6,7 +6,7 @@ using Actors.Wire;
 
 namespace Actors.Edge.Control;
 
-/// <summary>The state machine of the control group: distributions, signing keys, invalidations, budgets and certificates.</summary>
+/// <summary>The state machine of the control group: distributions, keys, invalidations, budgets, traffic and certificates.</summary>
 /// <remarks>It reads no settings itself. During an upgrade its replicas would not agree on which settings exist.</remarks>
 [StateMachineName("Actors.Edge.Control.ControlMachine")]
 internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware, INeedsNoGuard
@@ -17,7 +17,7 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware, 
     /// <summary>Null for seven days. Only the ageing test shortens it, because all replicas need the same time.</summary>
     public TimeSpan? InvalidationsKept { get; init; }
 
-    public byte HighestLevel => LostState.Level;
+    public byte HighestLevel => TrafficLedger.Level;
 
     public string RestoreWarning =>
         "the paths of all distributions are as public as they were at the backup: check them. "
@@ -40,6 +40,8 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware, 
         {
             ControlOperation.BeginEmpty when waitsAfterLoss => Json.Write(context.State.BeginEmpty()),
             ControlOperation.Draw => Json.Write(BudgetLedger.Grant(context, request.Name, request.Draw!)),
+            ControlOperation.AddTraffic when context.State.Level >= TrafficLedger.Level =>
+                Json.Write(TrafficLedger.Add(context, request.Name, request.Traffic!)),
             ControlOperation.SetCertificate when hasCertificates => Json.Write(CertificateLedger.Set(context, request.Certificate!)),
             ControlOperation.AddAccount when hasCertificates =>
                 Json.Write(CertificateLedger.AddAccount(context.State, request.Name, request.AccountKey!)),
@@ -58,6 +60,7 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware, 
             ControlOperation.Find => Json.Write(Find(state, request.Name)),
             ControlOperation.Staged => Json.Write(state.ReadAll<string>("staged/")),
             ControlOperation.Level => Json.Write(state.Level),
+            ControlOperation.Traffic => Json.Write(TrafficLedger.Page(state, request.Name)),
             ControlOperation.Budgets => Json.Write(BudgetLedger.Accounts(state)),
             _ => throw new CommandRejectedException($"{request.Operation} is not a query of the control group"),
         });
@@ -121,7 +124,8 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware, 
         ControlOperation.Delete => new(old.Id, null),
 
         // A refusal is replicated state, and an older member knows only the numbers of these.
-        ControlOperation.SetCertificate or ControlOperation.AddAccount or ControlOperation.Level or ControlOperation.BeginEmpty =>
+        ControlOperation.SetCertificate or ControlOperation.AddAccount or ControlOperation.Level or ControlOperation.BeginEmpty
+            or ControlOperation.AddTraffic or ControlOperation.Traffic =>
             throw new CommandRejectedException($"{request.Operation:D} is not a command of the control group"),
         _ => throw new CommandRejectedException($"{request.Operation} is not a command of the control group"),
     };

@@ -23,16 +23,22 @@ internal enum ControlOperation
     // From level 3 on.
     BeginEmpty = 12,
 
+    // From level 4 on.
+    AddTraffic = 13,
+
     // Queries.
     News = 20,
     Find = 21,
     Staged = 22,
     Budgets = 23,
     Level = 24,
+    Traffic = 25,
 }
 
 /// <summary>A command or a query for <see cref="ControlMachine"/>. Each operation uses some of the members.</summary>
-/// <param name="Name">A distribution's id or host name, a key's id, or an origin. For a new distribution: its name in the configuration, if it has one.</param>
+/// <param name="Name">
+/// A distribution's id or host name, a key's id, an origin or an edge. For a new distribution: its name in the configuration, if any.
+/// </param>
 internal sealed record ControlRequest(ControlOperation Operation, string Name = "")
 {
     /// <summary>The revision that a command expects, or after which news begin.</summary>
@@ -53,4 +59,7 @@ internal sealed record ControlRequest(ControlOperation Operation, string Name = 
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SealedKey? AccountKey { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TrafficBatch? Traffic { get; init; }
 }

@@ -23,6 +23,9 @@ internal static class ControlState
 
     public static IEnumerable<T> ReadAll<T>(this IStateReader state, string prefix) => state.From(prefix, prefix).Select(bytes => Json.Read<T>(bytes));
 
+    public static IEnumerable<byte[]> From(this IStateReader state, string prefix, string first) =>
+        state.Scan(Encoding.UTF8.GetBytes(first), [.. Encoding.UTF8.GetBytes(prefix), 0xFF]).Select(pair => pair.Value);
+
     public static void Write<T>(this IStateSpace state, string key, T value) => state.Put(Encoding.UTF8.GetBytes(key), Json.Write(value));
 
     public static void Remove(this IStateSpace state, string key) => state.Delete(Encoding.UTF8.GetBytes(key));
@@ -95,7 +98,4 @@ internal static class ControlState
         select state.Get(Encoding.UTF8.GetBytes(KeyOf(revision)))!;
 
     private static string KeyOf(long revision) => $"{Changes}{revision:D19}";
-
-    private static IEnumerable<byte[]> From(this IStateReader state, string prefix, string first) =>
-        state.Scan(Encoding.UTF8.GetBytes(first), [.. Encoding.UTF8.GetBytes(prefix), 0xFF]).Select(pair => pair.Value);
 }

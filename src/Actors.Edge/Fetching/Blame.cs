@@ -30,7 +30,7 @@ internal static class Blame
             return true;
 
         // The viewer has asked for gRPC, which the origin need not speak.
-        if (request is { Version.Major: 2, VersionPolicy: HttpVersionPolicy.RequestVersionExact })
+        if (request.NeedsHttp2)
             return false;
         if (request.Content is null or { Headers.ContentLength: 0 } || kind is HttpRequestError.SecureConnectionError)
             return true;

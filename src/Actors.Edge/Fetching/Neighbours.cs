@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Http.Headers;
 using Actors.Edge.Following;
 using Actors.Edge.Peers;
 using Actors.Edge.Serving;
@@ -9,6 +11,9 @@ namespace Actors.Edge.Fetching;
 /// <summary>Gets objects from other edges.</summary>
 internal sealed class Neighbours(NetworkNode node, Follower follower, Random random)
 {
+    private const string AnyCopy = "only-if-cached";
+    private const string FreshCopy = "only-if-cached, min-fresh=0";
+
     private readonly Lock _gate = new();
     private readonly Chooser<WatchedEdge> _chooser = new(random);
     private readonly Hedging _hedging = new();
@@ -35,12 +40,53 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
         return null;
     }
 
+    /// <summary>Asks an edge for a fresh copy, which it has already. Null if it has none.</summary>
+    public async Task<HttpResponseMessage?> CopyAsync(
+        OutgoingRequest request, Visit visit, WatchedEdge edge, CancellationToken cancellation)
+    {
+        var response = await AskAsync(request, visit, new Hop(edge, Role.Shield), FreshCopy, cancellation);
+        if (response is { StatusCode: < HttpStatusCode.InternalServerError } && !response.Headers.Contains(PeerRequest.Failure))
+            return response;
+        response?.Dispose();
+        return null;
+    }
+
+    /// <summary>Tells an edge to take a second copy, and waits until it has one or has given up.</summary>
+    public async Task OfferAsync(OutgoingRequest request, Visit visit, WatchedEdge deputy, CancellationToken cancellation) =>
+        (await AskAsync(request, visit, new Hop(deputy, Role.Deputy), null, cancellation))?.Dispose();
+
+    /// <summary>Lets an edge ask the origin. Nobody repeats the request, because it may have arrived.</summary>
+    public async Task<HttpResponseMessage> RelayAsync(
+        OutgoingRequest request, Visit visit, WatchedEdge relay, CancellationToken cancellation)
+    {
+        request.Headers.Expect = default;       // see Blame.IsUnsent
+        foreach (var (header, method) in visit.MethodOverrides)
+            request.Headers[header] = method;
+        var response = await AskAsync(request, visit, new Hop(relay, Role.Relay), null, cancellation);
+        IEnumerable<string>? failure = null;
+        if (response is not null && !response.Headers.TryGetValues(PeerRequest.Failure, out failure))
+            return Adopt(response, request, visit, relay);
+        response?.Dispose();
+        cancellation.ThrowIfCancellationRequested();
+        throw failure?.Contains(OriginTimeoutException.Mark) == true
+            ? new OriginTimeoutException()
+            : new HttpRequestException($"the origin answers neither directly nor through {relay.Name}");
+    }
+
+    /// <summary>Makes the answer of another edge that of the visit.</summary>
+    public static HttpResponseMessage Adopt(HttpResponseMessage response, OutgoingRequest request, Visit visit, WatchedEdge from)
+    {
+        request.Fetch?.EndsWith(from.Lost);
+        visit.NewStickyOrigin = visit.Route.Behavior.StickyCookie?.TakeFrom(response);
+        return response;
+    }
+
     /// <summary>When the hop is late, another edge is asked for its copy too. That edge never asks the origin.</summary>
     private async Task<(HttpResponseMessage? Response, Hop From)> AskHedgedAsync(
         OutgoingRequest request, Visit visit, Hop hop, CancellationToken cancellation)
     {
         using var loser = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var (began, first) = (Now, AskAsync(request, visit, hop, isHedge: false, loser.Token));
+        var (began, first) = (Now, AskAsync(request, visit, hop, null, loser.Token));
         var (winner, second) = (first, (Task<HttpResponseMessage?>?)null);
         if (_hedging.Delay is { } delay && request.Headers.CacheControl.Count == 0
             && await Task.WhenAny(first, Task.Delay(delay, node.Time, CancellationToken.None)) != first && HedgeFor(hop) is { } other)
@@ -72,7 +118,7 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
     private async Task<HttpResponseMessage?> HedgeAsync(OutgoingRequest request, Visit visit, Hop hop, CancellationToken cancellation)
     {
         var began = Now;
-        var response = await AskAsync(request, visit, hop, isHedge: true, cancellation);
+        var response = await AskAsync(request, visit, hop, AnyCopy, cancellation);
         lock (_gate)
         {
             if (response is null)
@@ -84,9 +130,10 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
         return response;
     }
 
+    /// <param name="control">Replaces the request's <c>Cache-Control</c>.</param>
     /// <returns>Null if the edge does not answer, or offers a copy that may be another user's.</returns>
     private async Task<HttpResponseMessage?> AskAsync(
-        OutgoingRequest request, Visit visit, Hop hop, bool isHedge, CancellationToken cancellation)
+        OutgoingRequest request, Visit visit, Hop hop, string? control, CancellationToken cancellation)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, hop.Edge.Lost);
         HttpResponseMessage? response = null;
@@ -115,8 +162,8 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
                 WantsMark = true,
             };
             copy.Headers.Add(PeerRequest.Header, asked.ToString());
-            if (isHedge)
-                copy.Headers.CacheControl = new() { OnlyIfCached = true };
+            if (control is not null)
+                copy.Headers.CacheControl = CacheControlHeaderValue.Parse(control);
             return copy;
         }
     }

@@ -20,8 +20,11 @@ internal sealed class Origins(
     /// <summary>When a viewer leaves after this time without an answer, the origin has failed, whatever <c>origin-timeout</c> says.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
+    /// <summary>A path that takes no connection is tried again sooner, because the request can still take a detour.</summary>
+    private static readonly TimeSpan ConnectPause = TimeSpan.FromSeconds(5);
+
     private readonly Lock _gate = new();
-    private readonly DeadPaths _dead = new(Memory);
+    private readonly DeadPaths _dead = new();
     private readonly Chooser<string> _chooser = new(random);
     private readonly Dictionary<string, (TimeSpan Latency, TimeSpan At)> _fastest = [];
     private readonly Buckets _buckets = new(settings.Buckets);
@@ -51,6 +54,9 @@ internal sealed class Origins(
 
         return least;
     }
+
+    /// <inheritdoc cref="Peers.EdgeReport.DeadPaths"/>
+    public string[] Unreachable() => _dead.All(Now);
 
     /// <summary>None of these origins answers this edge at the moment.</summary>
     public bool AreUnreachable(IReadOnlyList<string> origins) => origins.All(origin => _dead.Contains(origin, Now));
@@ -168,7 +174,7 @@ internal sealed class Origins(
             Failed(limit.IsCancellationRequested ? $"no answer within {(Now - began).TotalSeconds:0.#} s" : e.GetBaseException().Message);
             var isSilent = limit.IsCancellationRequested || Blame.IsUnreached(e);
             if (isSilent && e.GetBaseException() is not BudgetSpentException)
-                Missed(origin);
+                Missed(origin, Blame.IsUnreached(e) ? ConnectPause : Memory);
             if (limit.IsCancellationRequested && !cancellation.IsCancellationRequested)
                 throw new OriginTimeoutException();
             throw;
@@ -201,9 +207,9 @@ internal sealed class Origins(
     }
 
     /// <summary>Other regions take their detours by the latencies of this edge, so it reports none for a dead path.</summary>
-    private void Missed(string origin)
+    private void Missed(string origin, TimeSpan pause)
     {
-        _dead.Missed(origin, Now);
+        _dead.Missed(origin, Now, pause);
         lock (_gate)
         {
             if (_dead.Contains(origin, Now))

@@ -11,6 +11,12 @@ internal enum Role
     Edge,
     Owner,
     Shield,
+
+    /// <summary>Passes a request on to the origin, past its cache, for an edge whose own path is dead.</summary>
+    Relay,
+
+    /// <summary>Takes the second copy of an object from its owner, and asks nobody else.</summary>
+    Deputy,
 }
 
 /// <summary>The header with which one edge asks another for an object.</summary>
@@ -34,9 +40,10 @@ internal sealed record PeerRequest(Role Role, string Distribution, long Edition,
 
     /// <summary>Reads the header and removes it. Null if the request is not one of an edge.</summary>
     public static PeerRequest? Take(HttpRequest request) =>
-        HttpMethods.IsGet(request.Method) && request.Headers.Remove(Header, out var text) && text.ToString().Split(' ') is [(nameof(Role.Owner) or nameof(Role.Shield)) and var role, var id, var first, var second, .. var rest]
+        request.Headers.Remove(Header, out var text) && text.ToString().Split(' ') is [var name, var id, var first, var second, .. var rest]
+        && Enum.TryParse<Role>(name, out var role) && Allows(role, request.Method)
         && long.TryParse(first, out var edition) && long.TryParse(second, out var fence)
-            ? new PeerRequest(Enum.Parse<Role>(role), id, edition, fence)
+            ? new PeerRequest(role, id, edition, fence)
             {
                 Viewer = ViewerOf(rest),
                 WantsMark = rest is [_, _, _, LegacyAnswers.Mark, ..],
@@ -48,6 +55,9 @@ internal sealed record PeerRequest(Role Role, string Distribution, long Edition,
     public override string ToString() => $"{Role} {Distribution} {Edition} {Fence}"
         + (Viewer is null ? "" : $" {Viewer.Scheme} {Viewer.Host} {Viewer.Address?.ToString() ?? "-"}")
         + (WantsMark ? $" {LegacyAnswers.Mark}" : "") + (Viewer?.StickyOrigin is { } position ? $" {position}" : "");
+
+    private static bool Allows(Role role, string method) =>
+        role is Role.Relay || (role is Role.Owner or Role.Shield or Role.Deputy && HttpMethods.IsGet(method));
 
     private static Viewer? ViewerOf(string[] words) => words is [("http" or "https") and var scheme, var host, var text, ..]
         ? new Viewer(scheme, host, IPAddress.TryParse(text, out var address) ? address : null)

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Actors.Edge.Fetching;
 
-/// <summary>The way of a miss in a network. A fetch goes to other edges first, and each other request goes straight to an origin.</summary>
+/// <summary>The way of a miss in a network. A fetch goes to other edges first, and each other request goes to an origin.</summary>
 internal sealed class Upstream
 {
     /// <summary>An edge keeps one in so many objects from their owner.</summary>
@@ -20,7 +20,9 @@ internal sealed class Upstream
     private readonly Forwarder _forwarder;
     private readonly Random _random;
     private readonly Neighbours _neighbours;
+    private readonly Detours _detours;
     private readonly Owners _owners;
+    private readonly SecondCopies _copies;
     private readonly ConcurrentDictionary<string, Portion> _portions = [];
     private readonly ConcurrentDictionary<CacheKey, bool> _changed = [];      // by a viewer of this edge, since their last fetch
 
@@ -28,7 +30,10 @@ internal sealed class Upstream
     {
         (_node, _follower, _forwarder, _random) = (node, follower, forwarder, random);
         Origins = new Origins(SendToOriginAsync, node.Settings.Local, node.Settings.LoopMark, node.Time, random, node.Log);
-        (_neighbours, _owners) = (new Neighbours(node, follower, random), new Owners(node, Origins));
+        _neighbours = new Neighbours(node, follower, random);
+        _detours = new Detours(node, follower, Origins, _neighbours);
+        _owners = new Owners(node, _detours);
+        _copies = new SecondCopies(node, _owners, _neighbours);
     }
 
     public Origins Origins { get; }
@@ -50,21 +55,15 @@ internal sealed class Upstream
     private async Task<HttpResponseMessage> SendAsync(OutgoingRequest request, NetworkVisit visit, CancellationToken cancellation)
     {
         // An edge of an earlier version would leave its connection to the origin logged in.
-        if (request.Fetch is { } fetch && !ConnectionLoginHandler.IsLogin(request.Headers.Authorization))
+        if (request.Fetch is not null && !ConnectionLoginHandler.IsLogin(request.Headers.Authorization)
+            && await FromEdgesAsync(request, visit, cancellation) is { } copy)
+            return copy;
+        var response = await (visit.Role switch
         {
-            if (_changed.TryRemove(visit.Key, out _))
-                request.Headers.CacheControl = "no-cache";        // the owner and the shield then ask the origin
-            if ((_follower.HasLease || !visit.Route.Site.Settings.Asks)
-                && await _neighbours.FetchAsync(request, visit, visit.Hops, cancellation) is var (copy, hop))
-            {
-                fetch.IsKeptElsewhere = hop.Role is Role.Owner && !visit.IsForRange && _random.Next(KeepOneIn) > 0;
-                fetch.EndsWith(hop.Edge.Lost);
-                visit.NewStickyOrigin = visit.Route.Behavior.StickyCookie?.TakeFrom(copy);
-                return copy;
-            }
-        }
-
-        var response = await Origins.SendAsync(request, visit, cancellation);
+            Role.Deputy => throw new HttpRequestException("the owner has no copy"),
+            Role.Relay => Origins.SendAsync(request, visit, cancellation),
+            _ => _detours.SendAsync(request, visit, cancellation),
+        });
         OriginAnswer.PrepareForEdges(response, visit.Route.Behavior);
         if (request.Fetch is not null && OriginAnswer.VersionOf(response) is { } version)
             visit.Route.Log.Fetched(visit.Target, version, () => ObeysMinTime(request.Headers, response), _node.Time.GetElapsedTime(0));
@@ -76,6 +75,24 @@ internal sealed class Upstream
         }
 
         return response;
+    }
+
+    /// <returns>Null if this edge must ask the origin.</returns>
+    private async Task<HttpResponseMessage?> FromEdgesAsync(OutgoingRequest request, NetworkVisit visit, CancellationToken cancellation)
+    {
+        if (visit.Role is not Role.Deputy && _changed.TryRemove(visit.Key, out _))
+            request.Headers.CacheControl = "no-cache";        // the owner and the shield then ask the origin
+        if (!_follower.HasLease && visit.Route.Site.Settings.Asks)
+            return null;
+        if (visit.Role is Role.Deputy)
+            return await _copies.FromAsync(visit.Hops is [var owner, ..] ? owner.Edge : null, request, visit, cancellation);
+        if (await _copies.FromDeputyAsync(request, visit, cancellation) is { } second)
+            return second;
+        if (await _neighbours.FetchAsync(request, visit, visit.Hops, cancellation) is not var (copy, hop))
+            return null;
+        var isDeputy = visit.Route.Behavior.HasSecondCopy && visit.Hops.Count(each => each.Role is Role.Owner) == 1;
+        request.Fetch!.IsKeptElsewhere = hop.Role is Role.Owner && !visit.IsForRange && !isDeputy && _random.Next(KeepOneIn) > 0;
+        return Neighbours.Adopt(copy, request, visit, hop.Edge);
     }
 
     private bool ObeysMinTime(IHeaderDictionary request, HttpResponseMessage response)
@@ -101,18 +118,33 @@ internal sealed class Upstream
     private sealed class NetworkVisit(Upstream upstream, Arrival arrival, Route route, string target, Role role)
         : Visit(upstream._forwarder, upstream.Origins, route, target, arrival.Viewer)
     {
+        public Role Role => role;
+
         /// <summary>The viewer wants a part, and will probably want more parts.</summary>
         public bool IsForRange { get; init; }
 
         /// <summary>The edges to ask, each only if those before it fail. The origin comes last.</summary>
         public IReadOnlyList<Hop> Hops => field ??= upstream._owners.HopsFor(Route, Target, role);
 
-        public override long TrustedFrom => (Route.Site.Settings.Asks ? arrival.TrustedFrom : null) ?? long.MinValue;
+        /// <summary>A deputy trusts no copy of its own, so a failed offer does not make a stale one stand in.</summary>
+        public override long TrustedFrom =>
+            role is Role.Deputy ? long.MaxValue : (Route.Site.Settings.Asks ? arrival.TrustedFrom : null) ?? long.MinValue;
+
+        /// <summary>The asking edge treats the answer of a relay as that of the origin.</summary>
+        public override bool CompressesPassing => role is not Role.Relay;
 
         /// <summary>This edge's role for the object: the role before that of the first edge that it asks.</summary>
         public override int Tier => (int)(Hops is [var first, ..] ? first.Role - 1 : Role.Shield);
 
         public override Task<HttpResponseMessage> SendAsync(OutgoingRequest request, CancellationToken cancellation) =>
             upstream.SendAsync(request, this, cancellation);
+
+        public override void ReportStored(VaryKey vary) => upstream._copies.Offer(this, vary);
+
+        public override void Report(string method, Exception? error)
+        {
+            if (role is not Role.Deputy)
+                base.Report(method, error);
+        }
     }
 }

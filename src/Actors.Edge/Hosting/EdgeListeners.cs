@@ -53,9 +53,11 @@ internal sealed class EdgeListeners : IHostLifetime
         CertificateMetrics.Observe(
             Server.Services.GetRequiredService<IMeterFactory>(), TimeProvider.System,
             () => Edge.Follower.Sites.Ordered, () => Edge.Follower.Sites.CertificateFiles());
+        Edge.Traffic.Observe(Server.Services.GetRequiredService<IMeterFactory>());
         var viewers = Server.Services.GetRequiredService<AccessLog>().Around(Edge.ServeViewerAsync);
-        Server.Run(context =>
-            context.Features.Get<IConnectionItemsFeature>()!.Items.ContainsKey(FromPeer) ? ServePeerAsync(context) : viewers(context));
+        Server.Run(context => context.Features.Get<IConnectionItemsFeature>()!.Items.ContainsKey(FromPeer) ? ServePeerAsync(context)
+            : HealthProbe.IsProbe(context.Request) ? Edge.ServeViewerAsync(context)
+            : viewers(context));
     }
 
     public WebApplication Server { get; }

@@ -28,6 +28,7 @@ internal sealed class HttpLinks : IEdgeLinks, IDisposable
     private readonly ReplicationExtension _replication;
     private readonly HttpMessageInvoker _peers;
     private readonly OriginLinks _origins;
+    private readonly HealthProbe _probe = new();
     private long _originBytes;
 
     public HttpLinks(ReplicationExtension replication, LocalSettings settings)
@@ -47,6 +48,8 @@ internal sealed class HttpLinks : IEdgeLinks, IDisposable
 
     public Task<News?> NewsAsync(EdgeAddress edge, long after, TimeSpan timeout) =>
         AskAsync<News>(edge, $"/news/{after}?{Asker}={_replication.Settings.Node}", timeout);
+
+    public Task<bool> ProbeAsync(EdgeAddress edge, NodeAddress address, TimeSpan timeout) => _probe.IsHealthyAsync(address, timeout);
 
     public Task<PathSummary[]?> LogAsync(EdgeAddress edge, TimeSpan timeout) => AskAsync<PathSummary[]>(edge, "/log", timeout);
 
@@ -71,6 +74,7 @@ internal sealed class HttpLinks : IEdgeLinks, IDisposable
     {
         _peers.Dispose();
         _origins.Dispose();
+        _probe.Dispose();
     }
 
     private void Meter(SocketsHttpHandler handler, Portion? portion)

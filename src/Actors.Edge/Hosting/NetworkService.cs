@@ -120,7 +120,10 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         await Node.Jobs.StopAsync();
-        await (_listeners?.Server.StopAsync(cancellationToken) ?? Task.CompletedTask);
+        if (_listeners is null)
+            return;
+        await _listeners.Server.StopAsync(cancellationToken);
+        await _listeners.Edge.Traffic.ReportLastAsync();
     }
 
     /// <summary>The requests at all edges that answer.</summary>

@@ -30,6 +30,15 @@ internal sealed record EdgeReport(
     /// <summary>The edge's own <see cref="Settings.NetworkSettings.Bound"/>. Null from an older program.</summary>
     public TimeSpan? Bound { get; init; }
 
+    /// <summary>The edge's own <see cref="Settings.NetworkSettings.Domain"/>. Null from an older program.</summary>
+    public string? Domain { get; init; }
+
+    /// <inheritdoc cref="Settings.EdgeAddress.Weight"/>
+    public int Weight { get; init; } = Settings.EdgeAddress.UsualWeight;
+
+    /// <summary>The origins that give the edge no answer. Null from an older program, which relays no requests either.</summary>
+    public IReadOnlyList<string>? DeadPaths { get; init; }
+
     /// <summary>The edge has no settings, so it serves nothing.</summary>
     public bool IsJoining { get; init; }
 

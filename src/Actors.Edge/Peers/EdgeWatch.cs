@@ -3,7 +3,8 @@ using Actors.Edge.Settings;
 namespace Actors.Edge.Peers;
 
 /// <summary>This node's knowledge of one edge.</summary>
-internal sealed class WatchedEdge(EdgeAddress address, DateTimeOffset now)
+/// <param name="domain">Of this node.</param>
+internal sealed class WatchedEdge(EdgeAddress address, string domain, DateTimeOffset now)
 {
     private volatile CancellationTokenSource? _lost;
 
@@ -11,7 +12,13 @@ internal sealed class WatchedEdge(EdgeAddress address, DateTimeOffset now)
     public string Name => Address.Name;
 
     /// <summary>Viewers and other edges may be sent to the edge.</summary>
-    public bool TakesWork => IsLive && !Address.IsLeaving && !Report!.IsJoining;
+    public bool TakesWork => IsLive && !Address.IsLeaving && !Report!.IsJoining && !HasOtherDomain;
+
+    /// <summary>The edge answers the names of this node's network with 421.</summary>
+    public bool HasOtherDomain => Report?.Domain is { } other && other != domain;
+
+    /// <summary>What this node has found at the addresses that viewers get. Empty on a node that does not probe.</summary>
+    public IReadOnlyList<AddressProbes> Probes { get; set; } = [];
 
     /// <summary>The edge has answered the last question.</summary>
     public bool IsLive => _lost is not null;
@@ -72,6 +79,21 @@ internal sealed class EdgeWatch(NetworkSettings network, Roster roster, IEdgeLin
         }
     }
 
+    /// <summary>Asks an edge for its health where viewers reach it.</summary>
+    public async Task ProbeAddressesAsync(WatchedEdge edge)
+    {
+        // With the PROXY protocol, viewers reach an edge only through its balancer.
+        var address = edge.Address;
+        var isHidden = network.Local.RequiresProxyHeader && address.Hosts.Publish is [];
+        edge.Probes = await Task.WhenAll((isHidden ? [] : EdgeHosts.At(address.Hosts.Publish, address.Viewers)).Select(async at =>
+        {
+            var began = time.GetTimestamp();
+            var isHealthy = await links.ProbeAsync(address, at, network.PeerTimeout);
+            var before = edge.Probes.FirstOrDefault(probes => probes.Address == at) ?? new AddressProbes(at);
+            return before.With(isHealthy ? time.GetElapsedTime(began) : null);
+        }));
+    }
+
     /// <summary>Asks for a report, which the edge holds back until it has a revision.</summary>
     public async Task<EdgeReport?> AskAsync(WatchedEdge edge, long revision)
     {
@@ -93,7 +115,7 @@ internal sealed class EdgeWatch(NetworkSettings network, Roster roster, IEdgeLin
             (var addresses, before) = (roster.Network.Edges, _watched.Edges.ToDictionary(edge => edge.Name));
             foreach (var address in addresses)
             {
-                edges.Add(before.Remove(address.Name, out var known) ? known : new WatchedEdge(address, time.GetUtcNow()));
+                edges.Add(before.Remove(address.Name, out var known) ? known : new WatchedEdge(address, network.Domain, time.GetUtcNow()));
                 edges[^1].Address = address;
             }
 

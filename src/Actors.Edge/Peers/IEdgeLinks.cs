@@ -1,6 +1,7 @@
 using Actors.Edge.Control;
 using Actors.Edge.Fetching;
 using Actors.Edge.Settings;
+using Actors.Hosting;
 
 namespace Actors.Edge.Peers;
 
@@ -15,6 +16,9 @@ internal interface IEdgeLinks
 
     /// <summary>Calls <see cref="Following.Follower.NewsForAsync"/>. Null without an answer.</summary>
     Task<News?> NewsAsync(EdgeAddress edge, long after, TimeSpan timeout);
+
+    /// <summary>Asks for the edge's health at an address for viewers, on a new connection. False without a 200.</summary>
+    Task<bool> ProbeAsync(EdgeAddress edge, NodeAddress address, TimeSpan timeout);
 
     /// <summary>Calls <see cref="Serving.EdgeNode.ServePeerAsync"/>.</summary>
     /// <param name="request">Makes the request for a server such as <c>http://127.0.0.1:8191</c>.</param>

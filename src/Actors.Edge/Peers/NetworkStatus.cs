@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Actors.Edge.Certificates;
 using Actors.Edge.Settings;
 
@@ -5,7 +6,7 @@ namespace Actors.Edge.Peers;
 
 /// <param name="State">
 /// One of <c>serving</c>, <c>slow</c>, <c>behind</c>, <c>cut off</c> (from the control group), <c>silent</c> (for the asked node),
-/// <c>joining</c> and <c>leaving</c>.
+/// <c>unreachable</c> (at a published address), <c>other domain</c>, <c>joining</c> and <c>leaving</c>.
 /// </param>
 /// <param name="Near">The edges that are about as near to this edge as its nearest neighbour.</param>
 /// <param name="Warnings">One line each.</param>
@@ -15,6 +16,13 @@ internal sealed record EdgeStatus(
 {
     /// <summary>The IP addresses that DNS names in place of the host of <see cref="Viewers"/>.</summary>
     public IReadOnlyList<string> Publish { get; init; } = [];
+
+    /// <inheritdoc cref="EdgeAddress.Weight"/>
+    public int Weight { get; init; } = EdgeAddress.UsualWeight;
+
+    /// <summary>False for an edge that would refuse viewers, or soon will.</summary>
+    [JsonIgnore]
+    public bool IsForViewers => State is not (NetworkStatus.Joining or NetworkStatus.Leaving or NetworkStatus.OtherDomain);
 }
 
 /// <summary>The body of <c>GET /v1/edges</c>. It comes from the latest reports, so it needs no control group.</summary>
@@ -22,6 +30,8 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
 {
     public const string Serving = "serving";
     public const string Silent = "silent";
+    public const string Unreachable = "unreachable";
+    public const string OtherDomain = "other domain";
     public const string Joining = "joining";
     public const string Leaving = "leaving";
 
@@ -29,13 +39,20 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
     public const int RecordSeconds = 20;
 
     private const double NearMs = 20;
-    private const double SlowMs = 100;
+
+    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(100);
 
     /// <inheritdoc cref="ServedCertificates.MostUrgent"/>
     public IReadOnlyList<CertificateStatus> Certificates { get; init; } = [];
 
     /// <summary>The file for <see cref="Settings.Locations"/> on the machine of the asked node; usually null.</summary>
     public string? Locations { get; init; }
+
+    /// <inheritdoc cref="NetworkSettings.Places"/>
+    public IReadOnlyDictionary<string, Place> Places { get; init; } = new Dictionary<string, Place>();
+
+    /// <summary>The asked node probes the published addresses.</summary>
+    public bool HasProbes { get; init; }
 
     public static NetworkStatus Of(NetworkNode node)
     {
@@ -49,10 +66,13 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
                 edge.Report?.Traffic ?? default, roundTrips, [.. roundTrips.Where(trip => trip.Value <= roundTrips.Values.Min() + NearMs).Select(trip => trip.Key)], [.. WarningsOf(edge)])
             {
                 Publish = [.. edge.Address.Hosts.Publish.Select(address => address.ToString())],
+                Weight = edge.Report?.Weight ?? EdgeAddress.UsualWeight,
             };
         })])
         {
             Locations = node.Settings.LocationsFile,
+            Places = node.Settings.Places,
+            HasProbes = node.WatchesAll,
             Certificates = reports.Select(report => report.Certificates).MaxBy(report => report?.Revision)?.Urgent ?? [],
         };
 
@@ -60,16 +80,32 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
             edge.Address.IsLeaving ? Leaving
             : !edge.IsLive ? Silent
             : edge.Report!.IsJoining ? Joining
+            : edge.HasOtherDomain ? OtherDomain
+            : edge.Probes.Any(probes => probes.IsUnreachable) ? Unreachable
             : !edge.Report.HasLease ? "cut off"
             : reports.Exists(other => other.Revision > edge.Report.Revision && other.ConfirmedAt + node.Settings.PeerTimeout < edge.HeardAt) ? "behind"
-            : node.Edges.Live.Any(other => other.Address.Region == edge.Address.Region && other.RoundTrip.TotalMilliseconds + SlowMs < edge.RoundTrip.TotalMilliseconds) ? "slow"
+            : node.Edges.Live.Any(other => other.Address.Region == edge.Address.Region && IsMuchFaster(other, edge)) ? "slow"
             : Serving;
+
+        static bool IsMuchFaster(WatchedEdge other, WatchedEdge edge) =>
+            edge.RoundTrip - other.RoundTrip > Slow || (other.TakesWork && ProbeTimeOf(edge) - ProbeTimeOf(other) > Slow);
+
+        static TimeSpan? ProbeTimeOf(WatchedEdge edge) => edge.Probes.Max(probes => probes.Fastest);
 
         IEnumerable<string> WarningsOf(WatchedEdge edge)
         {
             var revision = edge.Report?.Revision ?? 0;
             if (!edge.IsLive)
                 yield return $"has not answered {node.Settings.Node} since {edge.HeardAt:u}";
+            if (edge.HasOtherDomain)
+                yield return $"has domain = {edge.Report!.Domain}, so it gets no viewers: write {node.Settings.Domain}, as the others have";
+            foreach (var probes in edge.Probes.Where(probes => edge.TakesWork && (probes.IsUnreachable || probes.IsUntested)))
+            {
+                yield return probes.IsUnreachable
+                    ? $"no longer answers {node.Settings.Node} at {probes.Address}"
+                    : $"has never answered {node.Settings.Node} at {probes.Address}, so DNS names that address untested";
+            }
+
             if (edge.Report?.ControlRefusal is { } refusal && reports.Find(report => report.ControlRefusal == refusal)?.Name == edge.Name)
                 yield return $"gets no changes, because {refusal}";
             if (StateOf(edge) is Silent or "cut off" or "behind" && reports.Exists(other => other.Revision > revision))

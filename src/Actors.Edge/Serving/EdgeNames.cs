@@ -17,6 +17,12 @@ internal sealed class EdgeNames(NetworkNode node)
 
     private IReadOnlyList<EdgeAddress> Edges => node.Roster.Network.Edges;
 
+    public IEnumerable<int> PlainPorts => Edges.Select(edge => edge.Viewers.Port);
+
+    /// <param name="port">-1 for the default of the scheme.</param>
+    public static string Server(string scheme, string host, int port) =>
+        new UriBuilder(scheme, host, port).Uri.GetLeftPart(UriPartial.Authority);
+
     /// <summary>The host is one that the settings name. Its port counts if an edge listens there, or if a balancer has sent it.</summary>
     public Viewer ViewerOf(HttpRequest request, Site site, bool isByProxy)
     {
@@ -31,7 +37,7 @@ internal sealed class EdgeNames(NetworkNode node)
     /// <summary>A redirected request was signed for the distribution's own host name, with the port of any edge.</summary>
     public IEnumerable<string> SignedServers(HttpRequest request, Site site) => IsByEdgeName(request, site)
         ? Edges.Select(edge => PortOf(edge, request)).OfType<int>().Distinct()
-            .Select(port => Server(request, site.Host, port))
+            .Select(port => Server(request.Scheme, site.Host, port))
         : [ViewerGate.ServerOf(request)];
 
     /// <summary>For a page or a manifest: its URL at an edge in the viewer's region. The viewer then loads the rest from there.</summary>
@@ -48,8 +54,8 @@ internal sealed class EdgeNames(NetworkNode node)
             return null;
         var near = node.Edges.All.Where(edge => edge.TakesWork && regions.Contains(edge.Address.Region))
             .Where(edge => PortOf(edge.Address, request) is not null);
-        return Owners.InOrder(near, $"{address}").FirstOrDefault() is { } best
-            ? Server(request, $"{site.Id}.{best.Name}.{node.Settings.Domain}", PortOf(best.Address, request)!.Value)
+        return Owners.ByWeight(near, $"{address}") is { } best
+            ? Server(request.Scheme, $"{site.Id}.{best.Name}.{node.Settings.Domain}", PortOf(best.Address, request)!.Value)
                 + ViewerGate.RawTarget(request)
             : null;
     }
@@ -74,20 +80,15 @@ internal sealed class EdgeNames(NetworkNode node)
 
     private static int? PortOf(EdgeAddress edge, HttpRequest request) => request.IsHttps ? edge.Tls?.Port : edge.Viewers.Port;
 
-    private static string Server(HttpRequest request, string host, int port) =>
-        new UriBuilder(request.Scheme, host, port).Uri.GetLeftPart(UriPartial.Authority);
-
     private string[] RegionsOf(IPAddress? viewer)
     {
         var edges =
             from edge in node.Edges.All
             where edge.TakesWork
             from published in edge.Address.Published
-            let address = EdgeHosts.Publishable(published.Host)
-            where address is not null
-            select (edge.Address.Region, address);
+            select (edge.Address.Region, EdgeHosts.Publishable(published.Host));
         if (node.Settings.Networks.RegionOf(viewer) is { } written)
             return [written];
-        return viewer is null || _locations is null ? [] : _locations.NearestRegions(viewer, edges, out _);
+        return viewer is null || _locations is null ? [] : _locations.NearestRegions(viewer, edges, node.Settings.Places, out _);
     }
 }

@@ -9,6 +9,7 @@ using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Storage;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Edge.Serving;
@@ -31,14 +32,17 @@ internal sealed class EdgeNode : IEdge
         Service<HttpCacheOptions>().Edge = new EdgeRules(Follower);
         _upstream = new Upstream(node, Follower, Service<Forwarder>(), random);
         _server = new SiteServer(this, node.Settings.Local, services);
+        Traffic = new TrafficMeter(node, Follower);
 
         T Service<T>() where T : notnull => services.GetRequiredService<T>();
     }
 
     public Follower Follower { get; }
+    public TrafficMeter Traffic { get; }
     public string LoopMark => field ??= _node.Settings.LoopMark;
     public bool IsReady => Follower.HasLease || Follower.Sites.State.Revision > 0;
     public int? TlsPort => _node.Settings.Self!.Tls?.Port;
+    public IEnumerable<int> PlainPorts => _names.PlainPorts;
 
     /// <param name="drain">See <see cref="Hosting.ViewerConnections.Drain"/>.</param>
     public void Start(Func<bool> drain)
@@ -52,6 +56,7 @@ internal sealed class EdgeNode : IEdge
         if (_node.Settings.LocationsFile is not null)
             _node.Repeat(_names.RenewLocationsAsync, pauses: 5);
         _node.Repeat(_upstream.RenewPortionsAsync);
+        _node.Repeat(Traffic.ReportAsync, pauses: 10);
     }
 
     public Task ServeViewerAsync(HttpContext context)
@@ -90,7 +95,13 @@ internal sealed class EdgeNode : IEdge
             var (arrival, target) = (new Arrival(site, asked.ViewerAt(site), Follower.Sites.Key, trustedFrom), UrlText.Of(context.Request));
             if (asked.WantsMark)
                 context.Response.Headers[PeerRequest.Header] = LegacyAnswers.Mark;
-            await _server.AnswerAsync(context, _upstream.Visit(context.Request, arrival, site.RouteOf(target), target, asked.Role));
+            var visit = _upstream.Visit(context.Request, arrival, site.RouteOf(target), target, asked.Role);
+            await (asked.Role switch
+            {
+                Role.Relay => RelayAsync(context, visit),
+                Role.Deputy => TakeSecondCopyAsync(context.Request, visit),
+                _ => _server.AnswerAsync(context, visit),
+            });
             return;
         }
 
@@ -116,8 +127,28 @@ internal sealed class EdgeNode : IEdge
             Bound = _node.Settings.Bound,
             Rumours = _node.Edges.Rounds.Rumours(),
             Misleading = sites.Misleading,
-            Warnings = sites.ReportedWarnings,
+            Warnings = [.. sites.ReportedWarnings, .. Traffic.Warnings],
             Certificates = CertificateReport.Of(sites, _node),
+            Domain = _node.Settings.Domain,
+            Weight = _node.Settings.Self!.Weight,
+            DeadPaths = _upstream.Origins.Unreachable(),
         };
+    }
+
+    private Task RelayAsync(HttpContext context, Visit visit)
+    {
+        (visit.Bypasses, visit.MethodOverrides) = (true, MethodOverride.Of(context.Request));
+        if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
+            size.MaxRequestBodySize = null;     // the asking edge limits the upload
+        return _server.AnswerAsync(context, visit);
+    }
+
+    /// <summary>Reads the whole object and sends it nowhere, because the cache gives up a large fetch that nobody reads.</summary>
+    private Task TakeSecondCopyAsync(HttpRequest offer, Visit visit)
+    {
+        var reader = new DefaultHttpContext { Request = { Method = HttpMethods.Get } };
+        foreach (var (name, lines) in offer.Headers)
+            reader.Request.Headers[name] = lines;
+        return _server.AnswerAsync(reader, visit);
     }
 }

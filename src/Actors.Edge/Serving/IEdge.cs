@@ -15,6 +15,9 @@ internal interface IEdge
 
     int? TlsPort { get; }
 
+    /// <summary>The ports without TLS from which <c>https-only</c> leads to this edge.</summary>
+    IEnumerable<int> PlainPorts { get; }
+
     /// <returns>Null if no distribution has the host of the request.</returns>
     Arrival? Arrive(HttpRequest request, bool isByProxy);
 

@@ -45,6 +45,10 @@ internal sealed class RequestLog
 
     public PathSummary[] Summaries => [.. _paths.Select(path => path.Value.Summary).Where(summary => summary.Requests + summary.Unchanged + summary.Changed > 0)];
 
+    /// <summary>The bytes that the viewers of each distribution have got.</summary>
+    public IEnumerable<KeyValuePair<string, long>> Sent =>
+        _paths.AggregateBy(path => path.Key.Distribution, 0L, (sum, path) => sum + path.Value.Sent);
+
     public PathLog Of(string distribution, string path) => _paths.GetOrAdd((distribution, path), key => new PathLog(key.Distribution, key.Path));
 }
 
@@ -58,9 +62,11 @@ internal sealed class PathLog(string distribution, string path)
     private long _hits;
     private long _others;
     private long _errors;
+    private long _sent;
 
     public long Requests => _hits + _others;
     public long Errors => _errors;
+    public long Sent => Volatile.Read(ref _sent);
     public PathSummary Summary => _fetches with { Hits = _hits, Requests = Requests, Errors = Errors, PersonalHeader = PersonalHeader };
 
     /// <inheritdoc cref="PathSummary.PersonalHeader"/>
@@ -72,6 +78,8 @@ internal sealed class PathLog(string distribution, string path)
         if (isError)
             Interlocked.Increment(ref _errors);
     }
+
+    public void CountSent(long bytes) => Interlocked.Add(ref _sent, bytes);
 
     /// <summary>The origin has sent or confirmed an object.</summary>
     /// <param name="version">Its <c>ETag</c> or <c>Last-Modified</c>.</param>

@@ -40,6 +40,7 @@ internal sealed class SingleEdge : IEdge, IEdgeRules, IDisposable
     public string LoopMark { get; } = $"actors-{Guid.NewGuid():N}";
     public bool IsReady => true;
     public int? TlsPort => _settings.TlsPort;
+    public IEnumerable<int> PlainPorts => _settings.PlainPort is { } port ? [port] : [];
 
     /// <summary><c>shop.test.</c> is the same host as <c>shop.test</c>, also for the key and for purges.</summary>
     public Arrival? Arrive(HttpRequest request, bool isByProxy)

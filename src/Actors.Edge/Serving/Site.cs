@@ -75,7 +75,7 @@ internal sealed partial class Site
     /// <summary>The spelling of a path could decide on its <see cref="ViewerLimits"/>.</summary>
     public bool LimitsSomePaths => LimitsViewers && Routes.Length > 1;
 
-    /// <summary>The copies for all host names, ports and schemes are variants of one key, so an invalidation covers them all.</summary>
+    /// <summary>The keys for all hosts and schemes begin with it, so an invalidation covers them all.</summary>
     /// <remarks>Null in a single edge.</remarks>
     public string? KeyPrefix { get; }
 
@@ -100,7 +100,7 @@ internal sealed partial class Site
     /// <param name="target">A path, with or without a query.</param>
     public Route RouteOf(ReadOnlySpan<char> target)
     {
-        var path = PathOf(target);
+        var path = PathForm.Of(PathOf(target));
         for (var position = 0; position < Routes.Length - 1; position++)
         {
             if (Routes[position].Fits(path))
@@ -151,7 +151,7 @@ internal sealed partial class Site
     private static ReadOnlySpan<char> PathOf(ReadOnlySpan<char> target) =>
         target.IndexOf('?') is >= 0 and var query ? target[..query] : target;
 
-    private static Func<Route, bool> Fitting(string path) => route => route.Fits(path);
+    private static Func<Route, bool> Fitting(string path) => route => route.Fits(PathForm.Of(path));
 
     [GeneratedRegex(";[^/]*")]
     private static partial Regex Parameters();
@@ -202,7 +202,7 @@ internal sealed partial class Site
 internal sealed record Route(Site Site, Behavior Behavior, PathLog Log) : IHitRoute
 {
     /// <summary>The text around the stars of the pattern. Empty for a pattern with a question mark.</summary>
-    private readonly string[] _texts = Behavior.Cache.Path.AsSpan().ContainsAny('?', '\\') ? [] : Behavior.Cache.Path.Split('*');
+    private readonly string[] _texts = Behavior.Cache.Pattern.AsSpan().ContainsAny('?', '\\') ? [] : Behavior.Cache.Pattern.Split('*');
 
     public string? KeyPrefix => Site.KeyPrefix;
 
@@ -264,6 +264,9 @@ internal sealed record Route(Site Site, Behavior Behavior, PathLog Log) : IHitRo
 
     public void CountHit() => Log.Answered(isHit: true, isError: false);
 
+    public void CountSent(long bytes) => Log.CountSent(bytes);
+
     /// <summary>Most patterns have one star. They need no search.</summary>
+    /// <param name="path">In its <see cref="PathForm"/>.</param>
     public bool Fits(ReadOnlySpan<char> path) => _texts is [var first, var last] ? path.StartsWith(first) && path[first.Length..].EndsWith(last) : Behavior.Cache.Matches(path);
 }

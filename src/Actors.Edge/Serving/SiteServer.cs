@@ -89,7 +89,7 @@ internal sealed class SiteServer(IEdge edge, LocalSettings settings, IServicePro
         var (refusal, route) = (gate.Admit(), gate.Route);
         if (refusal is { Status: >= 400 })
             _statistics.Refused(refusal.Status);
-        await (refusal?.WriteAsync(context) ?? _recorder.OfClients(_ => PageAnswers.SendAsync(context, gate, SendAsync))(context));
+        await (refusal?.WriteAsync(context) ?? _recorder.OfClients(_ => PageAnswers.SendAsync(context, gate, SendAsync), route)(context));
         route.Log.Answered(IsHit(response), isError: response.StatusCode >= 500);
 
         Task SendAsync() => AnswerAsync(context, gate.Visit());

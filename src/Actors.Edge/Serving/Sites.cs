@@ -109,6 +109,9 @@ internal sealed class Sites
 
     public Site? Find(ReadOnlySpan<char> id) => _byId.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(id, out var site) ? site : null;
 
+    /// <summary>Another edge should use these very settings. During a roll-out, some do not.</summary>
+    public bool IsAt(string edge, Site site) => _records.GetValueOrDefault(site.Id)?.EditionFor(edge)?.Revision == site.Edition.Revision;
+
     /// <param name="host">In lower case, without a port. Also <c>ID.EDGE.DOMAIN</c>, the name of a distribution at one edge.</param>
     public Site? AtHost(ReadOnlySpan<char> host)
     {

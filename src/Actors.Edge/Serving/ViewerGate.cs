@@ -233,12 +233,19 @@ internal sealed class ViewerGate
         var (signature, hasLease) = (route.SignedBy is null ? null : _signature, _arrival.TrustedFrom is null);
         _usesSignature |= signature is not null;
         if (signature?.Refusal(
-            _edge.SignedServers(_request, route.Site).Select(server => server + (page ?? RawPath(_request) + signature.OtherQuery.Value)),
+            SignedServers(route).Select(server => server + (page ?? RawPath(_request) + signature.OtherQuery.Value)),
             _arrival.Viewer.Address, _time.GetUtcNow(), id => _arrival.KeyOf(id, route.SignedBy!)) is { } refusal)
             return new(403, refusal);
         if (signature is not null && route.Site.Settings.Asks && !hasLease)
             return new(503, "This edge is cut off, so it does not know whether the key is still valid.", ("Retry-After", "1"));
         return null;
+    }
+
+    private IEnumerable<string> SignedServers(Route route)
+    {
+        var isUpgraded = _request.IsHttps && (route.IsHttpsOnly || route.Site.RouteOf(AskedPath).IsHttpsOnly);
+        var sources = new RedirectSources(_request, _arrival.Viewer.Name, AskedPath, isUpgraded);
+        return _edge.SignedServers(_request, route.Site).Concat(sources.In(route.Site.Settings.Redirects, _edge.PlainPorts));
     }
 
     private OwnAnswer? CheckMethod(Route route)

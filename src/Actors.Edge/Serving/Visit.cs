@@ -9,7 +9,7 @@ namespace Actors.Edge.Serving;
 
 /// <summary>An admitted request for one object. It gives the cache its key, and asks the origins after a miss.</summary>
 internal class Visit(Forwarder forwarder, Origins origins, Route route, string target, Viewer viewer)
-    : ServerFetcher(forwarder, new CacheKey((route.KeyPrefix ?? viewer.Site) + target))
+    : ServerFetcher(forwarder, KeyOf(route, target, viewer))
 {
     public Route Route { get; } = route;
     public Viewer Viewer { get; } = viewer;
@@ -63,4 +63,7 @@ internal class Visit(Forwarder forwarder, Origins origins, Route route, string t
 
     public override void Report(string method, Exception? error) =>
         origins.Warn($"{method} {Viewer.Site}{Key.Path}", error?.GetBaseException().Message ?? "no answer in time");
+
+    private static CacheKey KeyOf(Route route, string target, Viewer viewer) =>
+        new(route.KeyPrefix is { } prefix ? string.Concat(prefix, target, CacheKey.HostMark, viewer.Host) : viewer.Site + target);
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
 using Actors.Hosting.Configuration;
 using Actors.HttpCache;
 using Actors.HttpCache.Forwarding;
@@ -21,7 +20,7 @@ internal sealed record Behavior
         "bypass-cookies", StickyCookie.Key, .. ViewerLimits.Keys,
     ];
 
-    public static readonly string[] Keys = [.. SingleEdgeKeys, "shield", "budget", "second-budget", "redirect"];
+    public static readonly string[] Keys = [.. SingleEdgeKeys, "shield", "budget", "second-budget", "redirect", "detour", "second-copy"];
 
     public static readonly string[] UsualMethods = ["GET", "HEAD", "OPTIONS", "PUT", "POST", "PATCH", "DELETE"];
 
@@ -89,6 +88,12 @@ internal sealed record Behavior
 
     /// <summary>The key group of private paths.</summary>
     public required string? SignedBy { get; init; }
+
+    /// <summary>Requests may reach the origin through another region.</summary>
+    public required bool TakesDetours { get; init; }
+
+    /// <summary>A second edge of each region keeps what the owner has fetched.</summary>
+    public required bool HasSecondCopy { get; init; }
 
     public required bool Redirects { get; init; }
     public required Pages Pages { get; init; }
@@ -169,6 +174,8 @@ internal sealed record Behavior
             Headers = [.. Words("headers").Select(name => Distribution.IsName(name) ? name : throw Of("headers").Fault("headers", $"has '{name}', which is not the name of a header"))],
             Cookies = cookies,
             SignedBy = IsSet("signed-by") ? Distribution.Name(Of("signed-by"), "signed-by") : null,
+            TakesDetours = Switch("detour", true),
+            HasSecondCopy = Switch("second-copy", false),
             Redirects = Switch("redirect", false),
             Pages = Pages.Read(Of),
             ResponseHeaders = HeaderRules.Read("response-headers", own, usual),
@@ -224,8 +231,7 @@ internal sealed record Behavior
 
     private static long BytesPerDay(SettingsBlock block, string key)
     {
-        var size = new JsonObject { [key] = block.Text(key, "").Replace("per day", "", StringComparison.Ordinal).Trim() };
-        var bytes = SettingsBlock.Of(SettingsDocument.ToHocon(size), block.Path, []).Bytes(key, 0);
+        var bytes = block.BytesPer(key, "day");
         return bytes >= MinBudget ? bytes : throw block.Fault(key, "must be at least 10 MB per day");
     }
 }

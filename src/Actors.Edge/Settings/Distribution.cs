@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Actors.Hosting.Configuration;
+using Actors.HttpCache.Values;
 using Akka.Configuration;
 
 namespace Actors.Edge.Settings;
@@ -22,6 +23,8 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
     public UrlRules Redirects { get; private init; } = UrlRules.None;
     public UrlRules Rewrites { get; private init; } = UrlRules.None;
 
+    public TrafficAlarm? Alarm { get; private init; }
+
     /// <summary>The network orders certificates for the hosts.</summary>
     public bool UsesAcme { get; private init; }
 
@@ -42,7 +45,10 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
         if (json.Length > SettingsDocument.MaxBytes)
             throw new ConfigurationException($"{name} has {json.Length} bytes of settings: at most {SettingsDocument.MaxBytes} are possible");
         var block = SettingsBlock.Of(SettingsDocument.ToHocon(Presets.Expand(JsonNode.Parse(json)!.AsObject())), name,
-            ["hosts", "when-cut-off", "certificate", "acme", "behaviors", UrlRules.Redirects, UrlRules.Rewrites, .. Behavior.Keys]);
+        [
+            "hosts", "when-cut-off", "certificate", "acme", "behaviors", TrafficAlarm.Key, UrlRules.Redirects, UrlRules.Rewrites,
+            .. Behavior.Keys,
+        ]);
         var usual = Behavior.Read("*", block, block, network);
         var behaviors = new List<Behavior>();
         var misleading = Spellings.Misleading(block, path: null).ToList();
@@ -62,6 +68,7 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
         var read = new Distribution(hosts, block.Word("when-cut-off", ["serve", "ask"]) == "ask", certificate, [.. behaviors, usual])
         {
             UsesAcme = block.Switch("acme", false),
+            Alarm = TrafficAlarm.Read(block),
             Misleading = [.. misleading, .. behaviors.Append(usual).Select(Spellings.OfHostHeader).OfType<string>().Distinct()],
         };
         return read.WithUrlRules(block, Serves);
@@ -108,7 +115,7 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
     /// <param name="behaviors">Those that stand before it.</param>
     public static void RequirePattern(SettingsBlock special, string path, List<Behavior> behaviors)
     {
-        if (!Pattern().IsMatch(path))
+        if (!Pattern().IsMatch(PathForm.Escape(path)))
             throw special.Fault("path", $"= {path} is not a pattern: begin with / or *, and write the rest as in a URL "
                 + "without needless escapes, such as \"/images/*.jpg\" or \"/a%20b\"");
         if (behaviors.Find(earlier => Covers(earlier.Cache.Path, path)) is { } first)

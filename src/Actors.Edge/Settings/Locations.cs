@@ -32,16 +32,19 @@ internal sealed class Locations
 
     public bool Knows(IPAddress edge) => _edition.PlaceOfEdge(edge) is not null;
 
+    /// <param name="stated">The places of some regions. They go before the file.</param>
     /// <param name="scope">So many leading bits of the viewer's address decide the result.</param>
     /// <returns>Several when they are equally near. None when the file places the viewer or all edges nowhere.</returns>
-    public string[] NearestRegions(IPAddress viewer, IEnumerable<(string Region, IPAddress Address)> edges, out int scope)
+    public string[] NearestRegions(
+        IPAddress viewer, IEnumerable<(string Region, IPAddress? Address)> edges, IReadOnlyDictionary<string, Place> stated, out int scope)
     {
         var edition = _edition;
         if (edition.Find(viewer, out scope) is not { } place)
             return [];
         var distances =
             from edge in edges
-            let distance = edition.PlaceOfEdge(edge.Address)?.KilometresTo(place)
+            let ofEdge = stated.GetValueOrDefault(edge.Region) ?? (edge.Address is null ? null : edition.PlaceOfEdge(edge.Address))
+            let distance = ofEdge?.KilometresTo(place)
             where distance is not null
             group edge.Region by distance;
         return [.. distances.MinBy(regions => regions.Key)?.Distinct() ?? []];
@@ -81,39 +84,6 @@ internal sealed class Locations
             {
                 return null;        // a damaged record must not fail the request
             }
-        }
-    }
-
-    /// <summary>A file of cities has coordinates. A file of countries has only the codes.</summary>
-    private sealed record Place(double? Latitude, double? Longitude, string? Country, string? Continent)
-    {
-        private const double EarthRadius = 6_371;
-        private const double WithinCountry = 500;
-        private const double WithinContinent = 2_000;
-
-        public static Place? Of(Dictionary<string, object> record)
-        {
-            var place = new Place(
-                Member("location", "latitude") as double?, Member("location", "longitude") as double?,
-                Member("country", "iso_code") as string, Member("continent", "code") as string);
-            return place is { Latitude: null, Country: null, Continent: null } ? null : place;
-
-            object? Member(string part, string name) =>
-                (record.GetValueOrDefault(part) as IReadOnlyDictionary<string, object>)?.GetValueOrDefault(name);
-        }
-
-        /// <returns>Null when the distance is unknown.</returns>
-        public double? KilometresTo(Place other) => Arc(other) * EarthRadius
-            ?? (Country is not null && Country == other.Country ? WithinCountry
-            : Continent is not null && Continent == other.Continent ? WithinContinent
-            : null);
-
-        private double? Arc(Place other)
-        {
-            if ((Latitude, other.Latitude, Longitude - other.Longitude) is not ({ } here, { } there, { } apart))
-                return null;
-            var (near, far) = (Math.SinCos(double.DegreesToRadians(here)), Math.SinCos(double.DegreesToRadians(there)));
-            return Math.Acos(Math.Clamp((near.Sin * far.Sin) + (near.Cos * far.Cos * Math.Cos(double.DegreesToRadians(apart))), -1, 1));
         }
     }
 }

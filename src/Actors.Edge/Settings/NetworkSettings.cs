@@ -14,7 +14,13 @@ namespace Actors.Edge.Settings;
 /// <param name="Tls">For viewers, with TLS.</param>
 internal sealed record EdgeAddress(string Name, string Region, NodeAddress Viewers, NodeAddress Peers, NodeAddress? Tls = null)
 {
+    public const int UsualWeight = 100;
+    public const int MaxWeight = 10_000;
+
     public EdgeHosts Hosts { get; init; } = EdgeHosts.None;
+
+    /// <summary>The edge's share of the viewers in its region. Other nodes learn it from the edge's report.</summary>
+    public int Weight { get; init; } = UsualWeight;
 
     /// <summary>The block of the configuration that has these addresses.</summary>
     public string Setting { get; init; } = NetworkSettings.Path;
@@ -37,7 +43,7 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
     /// <summary>By this share, the clocks of two nodes may differ in speed.</summary>
     public const double MaxClockDrift = 0.05;
 
-    private static readonly string[] AddressKeys = ["viewers", "peers", "tls", "listen", "peers-listen", "publish"];
+    private static readonly string[] AddressKeys = ["viewers", "peers", "tls", "listen", "peers-listen", "publish", "weight"];
 
     /// <summary>The cluster has seeds, so edges come and go.</summary>
     public bool IsOpen { get; init; }
@@ -79,6 +85,9 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
     /// <summary>The full path of a file for <see cref="Locations"/>; usually null.</summary>
     public string? LocationsFile { get; init; }
 
+    /// <summary>The places that regions state, for <see cref="Locations"/>.</summary>
+    public IReadOnlyDictionary<string, Place> Places { get; init; } = new Dictionary<string, Place>();
+
     /// <summary>Distributions that are created once, by the names that the configuration gives them.</summary>
     public IReadOnlyDictionary<string, JsonObject> Distributions { get; init; } = new Dictionary<string, JsonObject>();
 
@@ -101,7 +110,7 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
         config, Path,
         [
             "control", "nodes", "domain", "edge-lease", "stage-time", "peer-timeout", "certificates", "networks", "distributions",
-            "example-origin", "acme", "drain-time", "locations", .. AddressKeys, .. LocalSettings.Keys,
+            "example-origin", "acme", "drain-time", "locations", "places", .. AddressKeys, .. LocalSettings.Keys,
         ]);
 
     /// <exception cref="ConfigurationException">One line that names the wrong setting.</exception>
@@ -135,6 +144,7 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
             Acme = AcmeSettings.Read(block),
             Networks = ReadNetworks(block.Block("networks"), defaults.Regions),
             LocationsFile = block.Has("locations") ? System.IO.Path.GetFullPath(block.Text("locations", "")) : null,
+            Places = ReadPlaces(block.Block("places"), defaults.Regions),
             Distributions = block.Block("distributions").Names.ToDictionary(name => name, name => SettingsDocument.Of(config.GetValue($"{Path}.distributions").GetChildObject(name))),
             ExampleOrigin = block.Port("example-origin"),
             Listeners = [.. defaults.Edges.SelectMany(edge => edge.Listeners), .. nodeAddresses.Prepend(node.Http).OfType<NodeAddress>()],
@@ -184,7 +194,10 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
         var edge = new EdgeAddress(name, RegionOf(options, name), Address("viewers"), Address("peers"), block.Has("tls") ? Address("tls") : null);
         var mayLeaveLoopback = options.Insecure || options.TlsFolder.Length > 0;
         Listening.RequireAllowed($"{block.Path}.peers", edge.Peers.ToString(), edge.Peers.Host, mayLeaveLoopback);
-        return edge with { Hosts = EdgeHosts.Read(block, mayLeaveLoopback), Setting = block.Path };
+        var weight = block.Count("weight", EdgeAddress.UsualWeight);
+        if (weight > EdgeAddress.MaxWeight)
+            throw block.Fault("weight", $"= {weight} must be from 0 to {EdgeAddress.MaxWeight}");
+        return edge with { Hosts = EdgeHosts.Read(block, mayLeaveLoopback), Weight = weight, Setting = block.Path };
 
         NodeAddress Address(string key)
         {
@@ -196,10 +209,14 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
         }
     }
 
+    private static IEnumerable<string> RegionsIn(SettingsBlock block, string[] regions) => block.Names.Select(region =>
+        regions is [] || regions.Contains(region) ? region : throw block.Fault(region, "is not a region with edges: see actors.regions"));
+
+    private static Dictionary<string, Place> ReadPlaces(SettingsBlock block, string[] regions) =>
+        RegionsIn(block, regions).ToDictionary(region => region, region => Place.Read(block, region));
+
     private static RegionTable ReadNetworks(SettingsBlock block, string[] regions) => new([..
-        from region in block.Names
-        from text in regions is [] || regions.Contains(region)
-            ? block.Words(region)
-            : throw block.Fault(region, "is not a region with edges: see actors.regions")
+        from region in RegionsIn(block, regions)
+        from text in block.Words(region)
         select new RegionNetwork(IPNetwork.TryParse(text, out _) ? text : throw block.Fault(region, $"has '{text}', which is not a network: write such as \"192.0.2.0/24\""), region)]);
 }

@@ -96,6 +96,13 @@ internal static class SettingsDocument
     public static IReadOnlyList<string> Words(this SettingsBlock block, string key) =>
         !block.Has(key) ? [] : block.IsText(key) ? block.Text(key, "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) : block.List(key);
 
+    /// <summary>Reads such as <c>10 GB per day</c>.</summary>
+    public static long BytesPer(this SettingsBlock block, string key, string period)
+    {
+        var size = new JsonObject { [key] = block.Text(key, "").Replace($"per {period}", "", StringComparison.Ordinal).Trim() };
+        return SettingsBlock.Of(ToHocon(size), block.Path, []).Bytes(key, 0);
+    }
+
     /// <summary>A duration for a timer.</summary>
     public static TimeSpan Time(this SettingsBlock block, string key, TimeSpan otherwise, TimeSpan least) =>
         block.Duration(key, otherwise) is var time && time >= least && time <= LongestTime ? time : throw block.Fault(key, $"must be from {least.TotalSeconds} s to 120 s");

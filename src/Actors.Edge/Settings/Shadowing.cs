@@ -22,7 +22,7 @@ internal sealed class Shadowing
     public Shadowing(IReadOnlyList<Behavior> behaviors)
     {
         _behaviors = behaviors;
-        _globs = [.. behaviors.SkipLast(1).Select(behavior => new Glob(behavior.Cache.Path))];
+        _globs = [.. behaviors.SkipLast(1).Select(behavior => new Glob(behavior.Cache.Pattern))];
         var guarded = Enumerable.Range(0, _globs.Length).Count(HasGuards);
         _stepsForGuards = MinSteps + (SharedSteps / Math.Max(1, guarded));
         var visible = new List<int>();

@@ -24,6 +24,9 @@ internal sealed record SingleEdgeSettings(
     /// <summary>The port to which <c>https-only</c> sends a viewer that has named a port.</summary>
     public int? TlsPort { get; init; }
 
+    /// <summary>The port without TLS beside it.</summary>
+    public int? PlainPort { get; init; }
+
     /// <param name="given">These settings go before those of <paramref name="config"/>.</param>
     /// <param name="more">The keys that the caller reads.</param>
     public static SettingsBlock BlockOf(Config config, JsonObject given, params string[] more)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Actors.Hosting.Configuration;
+using Actors.HttpCache.Values;
 
 namespace Actors.Edge.Settings;
 
@@ -17,13 +18,16 @@ internal sealed partial record UrlRule(string? Host, PathPattern From, PathPatte
     /// <summary>A variable of nginx in <see cref="To"/>, which stays text here. Null for none.</summary>
     public string? Variable => Variables().Match(To.ToString()) is { Success: true } found ? found.Value : null;
 
+    /// <summary>As from <c>/%40*</c> to <c>/@*</c>.</summary>
+    private bool ChangesOnlySpelling { get; init; }
+
     public static UrlRule Read(SettingsBlock block, bool isRedirect)
     {
-        var path = block.Has("path") ? block.Text("path", "") : "/*";
+        var path = block.Has("path") ? PathForm.Escape(block.Text("path", "")) : "/*";
         if (!IsPath(path))
             throw block.Fault("path", $"= {path} is not a path with at most one star and no query: write such as \"/old/*\" or \"/a%20b\"");
         var example = isRedirect ? "\"/new/*\" or \"https://www.example.com/*\"" : "\"/new/*\"";
-        var to = block.Text("to", $"where the rule leads, such as {example}");
+        var to = PathForm.Escape(block.Text("to", $"where the rule leads, such as {example}"));
         var isValid = isRedirect ? Location().IsMatch(to) && to.AsSpan().Count('*') <= 1 : IsPath(to) && !HasDotSegment(to);
         if (!isValid)
             throw block.Fault("to", $"= {to} is not possible: write such as {example}, with at most one star");
@@ -31,6 +35,7 @@ internal sealed partial record UrlRule(string? Host, PathPattern From, PathPatte
         var rule = new UrlRule(HostIn(block), PathPattern.Of(path), PathPattern.Of(to), status)
         {
             Reverses = isRedirect || block.Switch("reverse", true),
+            ChangesOnlySpelling = path != to && PathForm.Of(path).SequenceEqual(PathForm.Of(to)),
         };
         return rule.To.HasStar && !rule.From.HasStar ? throw block.Fault("to", $"= {to} has a star, so path needs one too") : rule;
     }
@@ -40,6 +45,10 @@ internal sealed partial record UrlRule(string? Host, PathPattern From, PathPatte
 
     /// <param name="host">In lower case, without a port.</param>
     public bool Fits(ReadOnlySpan<char> host, ReadOnlySpan<char> path) => From.Fits(path) && IsFor(host);
+
+    /// <summary>The path has the spelling to which the rule leads, so a redirect would never end.</summary>
+    /// <param name="path">It must fit.</param>
+    public bool IsDoneWith(ReadOnlySpan<char> path) => ChangesOnlySpelling && path.SequenceEqual(Apply(path));
 
     /// <param name="path">It must fit.</param>
     public string Apply(ReadOnlySpan<char> path) => To.With(From.StarIn(path));

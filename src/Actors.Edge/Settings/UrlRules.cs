@@ -30,6 +30,10 @@ internal sealed class UrlRules
     public bool IsEmpty => _rules.Count == 0;
     public IReadOnlyList<UrlRule> All => _rules;
 
+    /// <summary>The names that rules are for, without wildcards.</summary>
+    public IReadOnlyList<string> Hosts =>
+        field ??= [.. _rules.Select(rule => rule.Host).OfType<string>().Where(host => host[0] != '*').Distinct()];
+
     public IEnumerable<string> Warnings => _rules.Where(rule => rule.Variable is not null).Select(rule =>
         $"the rule for {rule.From} leads to {rule.To}, where {rule.Variable} stays text: write * for what the star in path has matched");
 
@@ -42,12 +46,16 @@ internal sealed class UrlRules
         foreach (var item in block.Blocks(key, key == Redirects ? ["host", "path", "to", "status"] : ["host", "path", "to", "reverse"]))
         {
             var rule = UrlRule.Read(item, isRedirect: key == Redirects);
-            if (rules.Find(rule.Host, rule.From.ToString()) is { } earlier)
+
+            // Stored settings may have a rule for each spelling of a path.
+            if (rules.Find(rule.Host, rule.From.ToString()) is { } earlier && HasOneSpelling(earlier) && HasOneSpelling(rule))
                 throw item.Fault("path", $"= {rule.From} is never used, because {earlier.From} stands before it: swap the two rules");
             rules.Add(rule);
         }
 
         return rules;
+
+        static bool HasOneSpelling(UrlRule rule) => PathForm.Decode(rule.From.ToString(), PathForm.Ambiguous) is null;
     }
 
     /// <summary>The rewrites of stored settings, which this edge need not have loaded.</summary>
@@ -66,8 +74,9 @@ internal sealed class UrlRules
     /// <param name="host">In lower case, without a port.</param>
     public UrlRule? Find(ReadOnlySpan<char> host, ReadOnlySpan<char> path)
     {
-        var exact = _exact.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(path, out var positions) ? positions : null;
-        var first = Math.Min(FirstOf(exact, host, path), FirstOf(_withStar, host, path));
+        var normal = PathForm.Of(path);
+        var exact = _exact.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(normal, out var positions) ? positions : null;
+        var first = Math.Min(FirstOf(exact, host, path, normal), FirstOf(_withStar, host, path, normal));
         return first < _rules.Count ? _rules[first] : null;
     }
 
@@ -111,16 +120,17 @@ internal sealed class UrlRules
 
     private void Add(UrlRule rule)
     {
-        var positions = rule.From.HasStar ? _withStar : _exact[rule.From.Start] = _exact.GetValueOrDefault(rule.From.Start) ?? [];
+        var path = rule.From.NormalStart;
+        var positions = rule.From.HasStar ? _withStar : _exact[path] = _exact.GetValueOrDefault(path) ?? [];
         positions.Add(_rules.Count);
         _rules.Add(rule);
     }
 
-    private int FirstOf(List<int>? positions, ReadOnlySpan<char> host, ReadOnlySpan<char> path)
+    private int FirstOf(List<int>? positions, ReadOnlySpan<char> host, ReadOnlySpan<char> path, ReadOnlySpan<char> normal)
     {
         for (var i = 0; i < positions?.Count; i++)
         {
-            if (_rules[positions[i]].Fits(host, path))
+            if (_rules[positions[i]].Fits(host, normal) && !_rules[positions[i]].IsDoneWith(path))
                 return positions[i];
         }
 

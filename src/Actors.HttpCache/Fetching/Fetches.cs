@@ -180,8 +180,11 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
                 }
 
                 fetch.Body.Complete();
-                if (fetch.IsStored && answer.Body.IsComplete)
-                    await store.SaveAsync(fetch.Key, answer, () => !fetch.IsOutdated);
+                if (!fetch.IsStored || !answer.Body.IsComplete)
+                    return;
+                if (part is null && !answer.Freshness.AlwaysValidate && answer.Freshness.LeftAt(options.Clock.Now) > TimeSpan.Zero)
+                    origin.ReportStored(answer.Vary);
+                await store.SaveAsync(fetch.Key, answer, () => !fetch.IsOutdated);
             }
 #pragma warning disable CA1031 // Whatever goes wrong is the answer of each client that waits.
             catch (Exception error)

@@ -25,6 +25,11 @@ internal interface IFetcher
     {
     }
 
+    /// <summary>A fetch of this request has left a whole and fresh copy.</summary>
+    void ReportStored(VaryKey vary)
+    {
+    }
+
     /// <summary>Lets the origin answer the client itself.</summary>
     Task PassAsync(HttpContext client);
 

@@ -18,7 +18,7 @@ internal sealed class Forwarder(IHttpForwarder yarp, Recorder recorder, HttpCach
         // The fetch of such an application also does the compressing.
         if (client.Features.Get<FetchResponse>() is not null)
             return new Passage(yarp, fetcher, options, CompressionScope.None).RunAsync(client);
-        var compresses = options.CompressionFor(options.BehaviorFor(fetcher.Key));
+        var compresses = fetcher.CompressesPassing ? options.CompressionFor(options.BehaviorFor(fetcher.Key)) : CompressionScope.None;
         return recorder.OfOrigin(new Passage(yarp, fetcher, options, compresses).RunAsync)(client);
     }
 

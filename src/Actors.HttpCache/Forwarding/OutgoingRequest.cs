@@ -16,6 +16,9 @@ internal sealed record OutgoingRequest(HttpMethod Method, IHeaderDictionary Head
     public Version Version { get; init; } = HttpVersion.Version20;
     public HttpVersionPolicy VersionPolicy { get; init; } = HttpVersionPolicy.RequestVersionOrLower;
 
+    /// <summary>As gRPC does.</summary>
+    public bool NeedsHttp2 => Version.Major == 2 && VersionPolicy is HttpVersionPolicy.RequestVersionExact;
+
     /// <param name="url">In the spelling that the server gets.</param>
     public HttpRequestMessage To(string url)
     {

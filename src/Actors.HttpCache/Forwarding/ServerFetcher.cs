@@ -12,7 +12,7 @@ internal abstract class ServerFetcher(Forwarder forwarder, CacheKey key) : IFetc
     public CacheKey Key => key;
     public virtual long TrustedFrom => long.MinValue;
     public virtual int Tier => 0;
-    public bool CompressesPassing => true;
+    public virtual bool CompressesPassing => true;
 
     /// <summary>The first choice, such as <c>http://127.0.0.1:9000</c>.</summary>
     public abstract string Server { get; }
@@ -35,6 +35,10 @@ internal abstract class ServerFetcher(Forwarder forwarder, CacheKey key) : IFetc
     }
 
     public virtual void ReportPersonal(string header)
+    {
+    }
+
+    public virtual void ReportStored(VaryKey vary)
     {
     }
 

@@ -61,14 +61,14 @@ internal sealed class HitReader(ConnectionContext connection, HitWriter hits, Ac
             if (result.IsCompleted || result.IsCanceled || !result.Buffer.IsSingleSegment)
                 return ForServer(result, 0);
             var isServersTurn = Environment.TickCount64 - _shownAt > patience.TotalMilliseconds;
-            var served = Serve(result.Buffer.FirstSpan, isServersTurn, out var next, out var large);
+            var served = Serve(result.Buffer.FirstSpan, isServersTurn, out var next, out var large, out var route);
             if (served == 0)
                 return ForServer(result, next);
             var request = large is null ? [] : result.Buffer.Slice(served - next, next).ToArray();
             _input.AdvanceTo(result.Buffer.GetPosition(served));
             await FlushAsync(_output.FlushAsync(cancellationToken));
             if (large is not null)
-                await SendAsync(request, large, cancellationToken);
+                await SendAsync(request, large, route, cancellationToken);
         }
     }
 
@@ -77,14 +77,14 @@ internal sealed class HitReader(ConnectionContext connection, HitWriter hits, Ac
     /// <param name="next">The length of the last request that was read; 0 if it is unknown.</param>
     /// <param name="large">The response to that request, if its body is still to be sent.</param>
     /// <returns>The length of the requests that were answered.</returns>
-    private int Serve(ReadOnlySpan<byte> data, bool isServersTurn, out int next, out StoredResponse? large)
+    private int Serve(ReadOnlySpan<byte> data, bool isServersTurn, out int next, out StoredResponse? large, out IHitRoute? route)
     {
         var served = 0;
-        large = null;
+        (large, route) = (null, null);
         while (PlainRequest.TryRead(data[served..], out var request))
         {
             next = request.Length;
-            if (isServersTurn || !hits.TryWrite(request, scheme, _client, _output, out var hit))
+            if (isServersTurn || !hits.TryWrite(request, scheme, _client, _output, out var hit, out route))
                 return served;
             served += next;
             if (hit.Body.Length >= Body.ChunkSize)
@@ -100,7 +100,7 @@ internal sealed class HitReader(ConnectionContext connection, HitWriter hits, Ac
         return served;
     }
 
-    private async ValueTask SendAsync(byte[] request, StoredResponse hit, CancellationToken cancellationToken)
+    private async ValueTask SendAsync(byte[] request, StoredResponse hit, IHitRoute? route, CancellationToken cancellationToken)
     {
         var began = Stopwatch.GetTimestamp();
         using var reader = hit.Body.Open(0);
@@ -108,6 +108,7 @@ internal sealed class HitReader(ConnectionContext connection, HitWriter hits, Ac
         {
             while (await reader.ReadAsync(cancellationToken) is { IsEmpty: false } bytes)
             {
+                hits.CountSent(route, bytes.Length);
                 if (!await FlushAsync(_output.WriteAsync(bytes, cancellationToken)))
                     return;
             }

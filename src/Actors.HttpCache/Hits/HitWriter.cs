@@ -29,10 +29,11 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
     /// <returns>False if the server must answer.</returns>
     public bool TryWrite(
         in PlainRequest request, ReadOnlySpan<char> scheme, IPAddress? client, PipeWriter output,
-        [NotNullWhen(true)] out StoredResponse? hit)
+        [NotNullWhen(true)] out StoredResponse? hit, out IHitRoute? route)
     {
-        hit = null;
-        if (request.Host.IsEmpty || Room + request.Host.Length + request.Target.Length > MaxUrl || Find(request, scheme, out var route) is not { } stored)
+        (hit, route) = (null, null);
+        var fits = Room + (2 * request.Host.Length) + request.Target.Length + CacheKey.HostMark.Length <= MaxUrl;
+        if (request.Host.IsEmpty || !fits || Find(request, scheme, out route) is not { } stored)
             return false;
         var now = options.Clock.Now;
         var freshness = stored.Freshness;
@@ -64,11 +65,20 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
         output.Advance(length);
         statistics.Answered(HttpCacheResult.Hit);
         route?.CountHit();
-        statistics.Sent(stored.Body.Length);
         if (stored.Body.Length < Body.ChunkSize)
+        {
+            CountSent(route, stored.Body.Length);
             output.Write(stored.Body.Tail.Span);
+        }
+
         hit = stored;
         return true;
+    }
+
+    public void CountSent(IHitRoute? route, long bytes)
+    {
+        statistics.Sent(bytes);
+        route?.CountSent(bytes);
     }
 
     [SkipLocalsInit]
@@ -81,7 +91,15 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
         if (route is null && options.Edge is not null)
             return null;
         var beginning = route?.KeyPrefix is null ? scheme : route.KeyPrefix;
-        url = url[((route?.KeyPrefix is null ? Room : Room + host) - beginning.Length)..(Room + host + target)];
+        var end = Room + host + target;
+        if (route?.KeyPrefix is not null)
+        {
+            CacheKey.HostMark.CopyTo(url[end..]);
+            url.Slice(Room, host).CopyTo(url[(end + CacheKey.HostMark.Length)..]);
+            end += CacheKey.HostMark.Length + host;
+        }
+
+        url = url[((route?.KeyPrefix is null ? Room : Room + host) - beginning.Length)..end];
         beginning.CopyTo(url);
         HeaderDictionary? headers = null;
         foreach (var variant in store.VariantsOf(url))

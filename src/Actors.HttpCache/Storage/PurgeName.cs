@@ -1,5 +1,4 @@
-using System.Globalization;
-using System.Text;
+using Actors.HttpCache.Values;
 
 namespace Actors.HttpCache.Storage;
 
@@ -11,25 +10,15 @@ namespace Actors.HttpCache.Storage;
 internal static class PurgeName
 {
     /// <summary>All other characters have only one spelling in the path of a key.</summary>
-    private const string Ambiguous = "!$&'()*+,;=:@/\\";
+    private const string Ambiguous = PathForm.Ambiguous + "*/\\";
 
     /// <param name="url">A key, or its beginning.</param>
     /// <returns>The same string if nothing changes.</returns>
     public static string Of(string url)
     {
-        StringBuilder? name = null;
-        var copied = 0;
-        for (var i = url.AsSpan().IndexOfAny("%?#"); i >= 0 && i + 2 < url.Length && url[i] is not ('?' or '#'); i++)
-        {
-            if (url[i] != '%' || !byte.TryParse(url.AsSpan(i + 1, 2), NumberStyles.AllowHexSpecifier, null, out var code)
-                || !Ambiguous.Contains((char)code, StringComparison.Ordinal))
-                continue;
+        var end = url.AsSpan().IndexOfAny('?', '#') is >= 0 and var query ? query : url.Length;
 
-            // Uri reads a backslash in a target as a slash.
-            (name ??= new StringBuilder(url.Length)).Append(url.AsSpan(copied..i)).Append(code == '\\' ? '/' : (char)code);
-            copied = i + 3;
-        }
-
-        return name?.Append(url.AsSpan(copied)).ToString() ?? url;
+        // Uri reads a backslash in a target as a slash.
+        return PathForm.Decode(url.AsSpan(0, end), Ambiguous) is { } path ? path.Replace('\\', '/') + url[end..] : url;
     }
 }

@@ -50,12 +50,12 @@ internal sealed class ResponseStore : IDisposable
     public ReadOnlySpan<StoredResponse> VariantsOf(ReadOnlySpan<char> url) => _memory.VariantsOf(url);
 
     /// <summary>The disk may have a response for the key. <see cref="LoadAsync"/> finds it.</summary>
-    public bool IsOnDisk(CacheKey key) => _disk?.Contains(key) == true;
+    public bool IsOnDisk(CacheKey key) => KeyOnDisk(key) is not null;
 
     /// <summary>The newest response on the disk for the key that fits the request's headers. It is in memory afterwards.</summary>
     public async Task<StoredResponse?> LoadAsync(CacheKey key, IHeaderDictionary request)
     {
-        if (_disk is null || await _disk.FindAsync(key, request) is not var (entry, response))
+        if (KeyOnDisk(key) is not { } onDisk || await _disk!.FindAsync(onDisk, request) is not var (entry, response))
             return null;
         if (response.Freshness.Arrived > _options.TimeProvider.GetUtcNow().AddSeconds(1))
             return null;        // the wall clock was set back, so the age is unknown
@@ -66,7 +66,8 @@ internal sealed class ResponseStore : IDisposable
             return null;
         }
 
-        return _disk.IfStillThere(key, entry, response, () => _memory.PutOldest(key, response)) ? _memory.Find(key, request) ?? response : null;
+        var isThere = _disk.IfStillThere(onDisk, entry, response, () => _memory.PutOldest(key, response));
+        return isThere ? _memory.Find(key, request) ?? response : null;
     }
 
     /// <summary>The key's responses in memory for all requests, the newest first.</summary>
@@ -85,6 +86,8 @@ internal sealed class ResponseStore : IDisposable
     {
         // The disk first: a response that is read from it at this moment enters the memory only if it is still there.
         var wasOnDisk = _disk?.Remove(key) == true;
+        if (KeyOnDisk(key) is { } older)
+            wasOnDisk |= _disk!.Remove(older);
         return _memory.Remove(key) || wasOnDisk;
     }
 
@@ -126,4 +129,9 @@ internal sealed class ResponseStore : IDisposable
         _process?.Dispose();
         _disk?.Dispose();
     }
+
+    private CacheKey? KeyOnDisk(CacheKey key) => _disk is null ? null
+        : _disk.Contains(key) ? key
+        : key.WithoutHost is { } older && _disk.Contains(older) ? older
+        : null;
 }

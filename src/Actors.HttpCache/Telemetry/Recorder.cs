@@ -12,9 +12,14 @@ internal sealed class Recorder(HttpCacheStatistics statistics, HttpCacheOptions 
     private static readonly object Parent = new();
 
     /// <summary>Counts the answers to clients.</summary>
-    public RequestDelegate OfClients(RequestDelegate cache) => async context =>
+    /// <param name="route">Counts the bytes too.</param>
+    public RequestDelegate OfClients(RequestDelegate cache, IHitRoute? route = null) => async context =>
     {
-        Count(context, statistics.Sent);
+        Count(context, bytes =>
+        {
+            statistics.Sent(bytes);
+            route?.CountSent(bytes);
+        });
         var activity = Activity.Current;
         if (activity is not null)
             context.Items[Parent] = activity.Context;

@@ -6,6 +6,24 @@ namespace Actors.HttpCache.Values;
 /// <summary>What a response is stored under: the whole URL with scheme and query. Requests that differ in it never share a response.</summary>
 internal readonly record struct CacheKey(string Url)
 {
+    /// <summary>In a CDN, the viewer's host follows the URL. So each host has its own copies, and a purge of the URL covers all.</summary>
+    public const string HostMark = "#@";
+
+    /// <summary>The mark and the host. Empty for a key without them.</summary>
+    public ReadOnlySpan<char> HostPart
+    {
+        get
+        {
+            if (Url.IndexOf('#', StringComparison.Ordinal) is not (>= 0 and var start) || !Url.AsSpan(start).StartsWith(HostMark))
+                return [];
+            return Url.IndexOf('#', start + 1) is >= 0 and var end ? Url.AsSpan(start..end) : Url.AsSpan(start);
+        }
+    }
+
+    /// <summary>The key under which 0.2.0 has stored the copies for all hosts. Null for a key without a host.</summary>
+    public CacheKey? WithoutHost =>
+        HostPart.IsEmpty ? null : new CacheKey(Url.Remove(Url.IndexOf('#', StringComparison.Ordinal), HostPart.Length));
+
     /// <summary>Of the URL, without the query and what names a part.</summary>
     public ReadOnlySpan<char> Path
     {

@@ -19,7 +19,7 @@ internal static class Invalidation
             // Another server's URLs are not for this one to invalidate.
             if (reference.Count == 1 && Uri.TryCreate(own, HeaderText.Decode(reference.ToString()), out var url)
                 && (url.Scheme, url.Host, url.Port) == (own.Scheme, own.Host, own.Port))
-                yield return CacheKey.Of(url);
+                yield return new CacheKey(string.Concat(CacheKey.Of(url).Url, target.HostPart));
         }
     }
 }

@@ -55,6 +55,15 @@ internal sealed class VaryKey
     /// <summary>The same headers with the values of another request.</summary>
     public VaryKey With(IHeaderDictionary request) => Of(_names, request);
 
+    /// <summary>The fewest headers of a request that this key matches.</summary>
+    public HeaderDictionary ToHeaders()
+    {
+        var headers = new HeaderDictionary();
+        foreach (var (name, value) in _names.Zip(_values).Where(header => header.Second.Length > 0))
+            headers[name] = value[1..];
+        return headers;
+    }
+
     /// <summary>A response with this key answers the request. White space and line breaks in lists do not matter; <c>*</c> never matches.</summary>
     public bool Matches(IHeaderDictionary request)
     {

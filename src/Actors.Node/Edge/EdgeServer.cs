@@ -42,7 +42,8 @@ internal static class EdgeServer
         builder.Logging.AddFilter(typeof(CertificateOrders).FullName, LogLevel.Information);
         builder.Services.Configure<ConsoleLoggerOptions>(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan); // responses in flight are finished
-        builder.Services.AddSingleEdge(settings.Edge with { TlsPort = settings.HasTls ? settings.Port : null });
+        builder.Services.AddSingleEdge(
+            settings.Edge with { TlsPort = settings.HasTls ? settings.Port : null, PlainPort = settings.PlainPort });
         builder.Services.AddSingleton(settings).AddHostedService<CertificateRenewal>();
         builder.Services.AddSingleton(_ => new PrometheusMetrics("edge", buckets: null, "Actors", "Actors.HttpCache"));
         try

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Net.Sockets;
-using Actors.Edge.Peers;
 using Actors.Edge.Settings;
 using Actors.Hosting;
 using Actors.Node.Commands;
@@ -29,13 +28,21 @@ internal static class DnsCommand
             Description = "A file in MaxMind's format that places askers and edges [default: actors.edges.locations of the asked node]",
             HelpName = "FILE",
         };
+        var last = new Option<string>("--zone-file")
+        {
+            Description = "Keeps the last zone, for a start while no node answers [default: a file in your data folder]",
+            HelpName = "FILE",
+        };
+        var told = new HashSet<string>();
         const string Description = "Answers DNS queries with edges of the best region for the asker, until Ctrl-C";
-        return ClientCommand.Create(terminal, "dns", Description, [listen, names, file], async context =>
+        return ClientCommand.Create(terminal, "dns", Description, [listen, names, file, last], async context =>
         {
             if (!NodeAddress.TryParse(context.Parsed.GetValue(listen)!, out var address, out var error) || !address.CanListen(out error))
                 throw new CommandException(ExitCode.Usage, $"--listen {context.Parsed.GetValue(listen)}: {error}");
             using var stop = new StopSignals();
-            var status = await StatusAsync(context);
+            var usual = Path.Combine(terminal.RunFolder, $"dns-{address.Port}-{address.Host.Replace(':', '_')}.json");
+            using var source = new ZoneSource(context.Client, Path.GetFullPath(context.Parsed.GetValue(last) ?? usual), Warn);
+            var status = await source.StartAsync();
 
             // Resolvers prefer the zone's own NS records to the parent's, so a wrong guess would end a delegation that works.
             var texts = context.Parsed.GetValue(names) is [_, ..] given ? given
@@ -46,36 +53,47 @@ internal static class DnsCommand
             var locations = context.Parsed.GetValue(file) is { } own ? new Locations(UserPath.File(own), file.Name)
                 : status.Locations is { } shared ? new Locations(shared, $"without {file.Name}, {NetworkSettings.Path}.locations")
                 : null;
-            var (zone, unplaced) = (new EdgeZone(status, servers, Random.Shared, locations), new HashSet<string>());
+            var zone = new EdgeZone(status, servers, Random.Shared, locations);
             using var server = Start(address, () => zone);
             var dig = $"dig {Shell.Here.Word($"@{address.EndPoint.Address}")} -p {address.Port} any.{status.Domain}";
             await terminal.Error.WriteLineAsync($"answering for {status.Domain} at {address}; try: {dig}");
-            for (var isTold = false; !stop.First.IsCancellationRequested; await Task.Delay(Interval, stop.First).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing))
+            while (!stop.First.IsCancellationRequested)
             {
-                foreach (var edge in zone.Unplaced.Where(unplaced.Add))
-                    await terminal.Error.WriteLineAsync($"warning: the locations lack the address of {edge}, so it is nearest to nobody");
+                foreach (var edge in zone.Unplaced)
+                    WarnOnce($"the locations lack the address of {edge}, so it is nearest to nobody: give its region a place");
                 try
                 {
                     locations?.Renew();
-                    (zone, isTold) = (new EdgeZone(await StatusAsync(context), servers, Random.Shared, locations), false);
                 }
                 catch (ConfigurationException e)
                 {
-                    await terminal.Error.WriteLineAsync($"warning: {e.Message}; the earlier content stays");
+                    Warn($"{e.Message}; the earlier content stays");
                 }
-                catch (Exception e) when (e is CommandException or SocketException)
+
+                var next = await source.NextAsync();
+                try
                 {
-                    if (!isTold)
-                        await terminal.Error.WriteLineAsync($"warning: the answers name the edges that were known last: {e.Message}");
-                    isTold = true;
+                    zone = new EdgeZone(next, servers, Random.Shared, locations);
                 }
+                catch (SocketException e)
+                {
+                    WarnOnce($"the answers name the edges that were known last, because the host of an edge is unknown: {e.Message}");
+                }
+
+                await Task.Delay(Interval, stop.First).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
             return ExitCode.Ok;
         }, hasGroup: false, timeoutSeconds: 3);
-    }
 
-    private static async Task<NetworkStatus> StatusAsync(ClientContext context) => (await context.ReadAsync("/v1/edges")).As<NetworkStatus>();
+        void Warn(string line) => terminal.Error.WriteLine($"warning: {line}");
+
+        void WarnOnce(string line)
+        {
+            if (told.Add(line))
+                Warn(line);
+        }
+    }
 
     private static DnsServer Start(NodeAddress address, Func<EdgeZone> zone)
     {

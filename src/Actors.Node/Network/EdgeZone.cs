@@ -19,14 +19,8 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
     private readonly DomainName _domain = DomainName.Parse(status.Domain);
     private readonly RegionTable _networks = new(status.Networks);
     private readonly ILookup<DomainName, NameServer> _servers = servers.ToLookup(server => server.Name);
-    private readonly (EdgeStatus Edge, IPAddress[] Addresses)[] _edges = [.. status.Edges.Select(edge => (edge, AddressesOf(edge)))];
-
-    /// <summary>The shortest round trip between two regions that any edge has measured.</summary>
-    private readonly Dictionary<(string From, string To), double> _distances = (
-        from near in status.Edges
-        from trip in near.RoundTrips
-        join far in status.Edges on trip.Key equals far.Name
-        group trip.Value by (near.Region, far.Region)).ToDictionary(trips => trips.Key, trips => trips.Min());
+    private readonly Dictionary<string, IPAddress[]> _addresses = status.Edges.ToDictionary(edge => edge.Name, AddressesOf);
+    private readonly EdgeChoice _choice = new(status, random);
 
     private SoaRecord Start => new(
         _domain, Seconds, servers is [var first, ..] ? first.Name : _domain, DomainName.Parse($"hostmaster.{status.Domain}"),
@@ -34,12 +28,9 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
 
     /// <summary>The edges to which no asker is sent by its location, because the file lacks their addresses.</summary>
     public IEnumerable<string> Unplaced =>
-        _edges.Where(each => locations is not null && !each.Addresses.Any(locations.Knows)).Select(each => each.Edge.Name);
-
-    /// <summary>When all edges are silent, the asked node is probably cut off, so all edges count.</summary>
-    private (EdgeStatus Edge, IPAddress[] Addresses)[] Usable => field ??= Prefer(
-        Prefer(_edges, edge => edge.State is not (NetworkStatus.Joining or NetworkStatus.Leaving)),
-        edge => edge.State != NetworkStatus.Silent);
+        from edge in status.Edges
+        where locations is not null && !status.Places.ContainsKey(edge.Region) && !_addresses[edge.Name].Any(locations.Knows)
+        select edge.Name;
 
     /// <param name="query">It has passed <see cref="QueryCheck"/>.</param>
     /// <param name="sender">Counts when the query names no client subnet (RFC 7871).</param>
@@ -52,7 +43,7 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
         var (asker, locationScope) = (subnet is { SourceNetmask: > 0 } ? subnet.Address : sender, 0);
         if (question is { RecordClass: RecordClass.INet, RecordType: not (RecordType.Axfr or RecordType.Ixfr) }
             && question.Name.IsEqualOrSubDomainOf(_domain))
-            Fill(answer, question, _networks.RegionOf(asker) ?? Locate(asker, out locationScope));
+            Fill(answer, question, _networks.RegionOf(asker) is { } region ? [region] : Locate(asker, out locationScope));
         else
             answer.ReturnCode = ReturnCode.Refused;
         if (subnet is not null)
@@ -70,27 +61,23 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
     private static IPAddress[] AddressesOf(EdgeStatus edge) => edge.Publish is [_, ..] ? [.. edge.Publish.Select(IPAddress.Parse)]
         : NodeAddress.TryParse(edge.Viewers, out var address) ? [address.EndPoint.Address] : [];
 
-    private static (EdgeStatus Edge, IPAddress[] Addresses)[] Prefer(
-        (EdgeStatus Edge, IPAddress[] Addresses)[] all, Func<EdgeStatus, bool> isBetter) =>
-        Array.FindAll(all, each => isBetter(each.Edge)) is [_, ..] some ? some : all;
-
     /// <summary>A set has no record twice (RFC 2181, section 5).</summary>
     private static IEnumerable<DnsRecordBase> Records(DomainName name, int seconds, IEnumerable<IPAddress> addresses) =>
         addresses.Distinct().Select(DnsRecordBase (address) => address.AddressFamily is AddressFamily.InterNetwork
             ? new ARecord(name, seconds, address)
             : new AaaaRecord(name, seconds, address));
 
-    private string? Locate(IPAddress asker, out int scope)
+    private string[] Locate(IPAddress asker, out int scope)
     {
         scope = 0;
-        var places = Usable.SelectMany(each => each.Addresses, (each, address) => (each.Edge.Region, address));
-        return locations?.NearestRegions(asker, places, out scope) is [_, ..] regions ? regions[random.Next(regions.Length)] : null;
+        var edges = _choice.Usable.SelectMany(edge => _addresses[edge.Name], (edge, address) => (edge.Region, (IPAddress?)address));
+        return locations?.NearestRegions(asker, edges, status.Places, out scope) ?? [];
     }
 
-    private void Fill(DnsMessage answer, DnsQuestion question, string? region)
+    private void Fill(DnsMessage answer, DnsQuestion question, string[] regions)
     {
         var name = question.Name;
-        var records = (_servers.Contains(name) ? OfServer(name) : OfEdges(name, region)).ToList();
+        var records = (_servers.Contains(name) ? OfServer(name) : OfEdges(name, regions)).ToList();
         if (name.Equals(_domain))
             records.AddRange([Start, .. _servers.Select(server => new NsRecord(name, ServerSeconds, server.Key))]);
 
@@ -106,24 +93,16 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
     private IEnumerable<DnsRecordBase> OfServer(DomainName name) =>
         Records(name, ServerSeconds, _servers[name].SelectMany(server => server.Addresses));
 
-    private IEnumerable<DnsRecordBase> OfEdges(DomainName name, string? region) =>
-        Records(name, Seconds, InOrder(name, region)).GroupBy(record => record.RecordType).SelectMany(set => set.Take(2));
-
-    /// <summary>
-    /// The edges of the best region, and no others, because resolvers change the order of addresses.
-    /// A name <c>ID.EDGE.DOMAIN</c> has that edge alone while it is usable.
-    /// </summary>
-    private IEnumerable<IPAddress> InOrder(DomainName name, string? region)
+    /// <summary>A name <c>ID.EDGE.DOMAIN</c> has that edge alone while it is usable.</summary>
+    private IEnumerable<DnsRecordBase> OfEdges(DomainName name, string[] regions)
     {
-        var live = Usable.ToArray();
-        if (name.LabelCount == _domain.LabelCount + 2 && Array.Find(live, each => each.Edge.Name.Equals(name.Labels[1], StringComparison.OrdinalIgnoreCase)).Addresses is { } named)
-            return named;
-        random.Shuffle(live);
-        var serving = Prefer(live, edge => edge.State == NetworkStatus.Serving);
-        var best = serving.Select(each => each.Edge).MinBy(edge => Distance(region, edge))?.Region;
-        return serving.Where(each => region is null || each.Edge.Region == best).SelectMany(each => each.Addresses);
+        var label = name.LabelCount == _domain.LabelCount + 2 ? name.Labels[1] : null;
+        var named = Array.Find(_choice.Usable, edge => edge.Name.Equals(label, StringComparison.OrdinalIgnoreCase));
+        var families =
+            from edge in named is null ? _choice.For(regions) : [named]
+            from address in _addresses[edge.Name]
+            group edge by address.AddressFamily;
+        return Records(name, Seconds, families.OrderBy(edges => edges.Key).SelectMany(
+            edges => _choice.TwoOf(edges).Select(edge => _addresses[edge.Name].First(address => address.AddressFamily == edges.Key))));
     }
-
-    private double Distance(string? region, EdgeStatus to) =>
-        region is null || to.Region == region ? 0 : _distances.GetValueOrDefault((region, to.Region), double.MaxValue);
 }

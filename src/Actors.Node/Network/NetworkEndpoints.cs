@@ -37,7 +37,13 @@ internal sealed record DistributionList(IReadOnlyList<DistributionEntry> Distrib
 
 internal sealed record KeyList(IReadOnlyList<SigningKey> Keys);
 
-internal sealed record BudgetList(IReadOnlyList<BudgetAccount> Budgets);
+/// <summary>The bytes that the viewers of a distribution have got.</summary>
+internal sealed record TrafficEntry(string Distribution, long Today, long ThisMonth, long LastMonth, TrafficAlarm? Alarm);
+
+internal sealed record BudgetList(IReadOnlyList<BudgetAccount> Budgets)
+{
+    public IReadOnlyList<TrafficEntry> Traffic { get; init; } = [];
+}
 
 internal sealed record PathList(IReadOnlyList<PathSummary> Paths);
 
@@ -59,8 +65,8 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
     [
         Read("/v1/edges", "listEdges", "Reports the edges.", request => Task.FromResult(NetworkStatus.Of(request.Node))),
         Read("/v1/edges/log", "getEdgeLog", "Sums up the requests for each behavior.", request => request.LogAsync()),
-        Read("/v1/budgets", "listBudgets", "Reports the budgets of origins.",
-            async request => new BudgetList(await request.Control.BudgetsAsync())),
+        Read("/v1/budgets", "listBudgets", "Reports the budgets of origins, and the traffic to viewers.",
+            request => request.BudgetsAsync()),
         Read("/v1/distributions", "listDistributions", "Lists the distributions.", async request =>
             new DistributionList([.. (await request.Control.NewsAsync(0)).Changes.Select(request.EntryOf).OfType<DistributionEntry>()])),
         Read("/v1/distributions/{id}", "getDistribution", "Describes a distribution.", request => request.DescribeAsync()),
@@ -156,6 +162,12 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
     private async Task<Change> InvalidateAsync() => await Control.InvalidateAsync(Id, (await BodyAsync()).Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
 
     private async Task<Change> AddKeyAsync() => await Control.AddKeyAsync(Id, query.Required("group", "the key group that signed-by names"), await BodyAsync());
+
+    private async Task<BudgetList> BudgetsAsync() => new(await Control.BudgetsAsync())
+    {
+        Traffic = (await Control.TrafficAsync(DateOnly.FromDateTime(Node.Time.GetUtcNow().UtcDateTime))).ConvertAll(each =>
+            new TrafficEntry(each.Account.Distribution, each.Account.OnDay, each.Account.InMonth, each.Account.InMonthBefore, each.Alarm)),
+    };
 
     private async Task<PathList> LogAsync() => new(await network.LogAsync());
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Actors.Edge.Control;
 using Actors.Edge.Peers;
 using Actors.Node.Commands;
 using static Actors.Storage.Sizes;
@@ -22,14 +23,13 @@ internal static class ReportCommands
         DistributionCommand.BeginEmpty(terminal),
     };
 
-    public static Command Budget(Terminal terminal) => ClientCommand.Create(terminal, "budget", "Prints what each origin with a budget has sent today (UTC), and may still send", [], async context =>
-        terminal.Print((await context.ReadAsync("/v1/budgets")).As<BudgetList>().Budgets is [_, ..] budgets
-            ? TextTable.Lines(
-            [
-                ["origin", "budget", "sent today", "may still send", "of that held by edges"],
-                .. budgets.Select(each => (string[])[each.Origin, Size(each.Budget), Size(each.Sent), Size(Math.Max(each.Budget, each.Granted) - each.Sent), Size(each.Granted - each.Sent)]),
-            ])
-            : ["no origin has a budget; set one with: actors distribution set ID 'budget=100 GB per day'"]), hasGroup: false);
+    public static Command Budget(Terminal terminal) => ClientCommand.Create(
+        terminal, "budget", "Prints what origins with a budget have sent today (UTC), and what viewers have got", [], async context =>
+        {
+            var list = (await context.ReadAsync("/v1/budgets")).As<BudgetList>();
+            terminal.Print(Budgets(list.Budgets));
+            return terminal.Print(list.Traffic.Count == 0 ? [] : TrafficTable(list.Traffic).Prepend(""));
+        }, hasGroup: false);
 
     public static Command Logs(Terminal terminal) => ClientCommand.Create(terminal, "logs", "Sums up the requests at the edges since their start, and proposes cache times", [], async context =>
     {
@@ -56,6 +56,25 @@ internal static class ReportCommands
             Size(edge.Traffic.BytesToViewers), Size(edge.Traffic.BytesFromOrigins),
         ]),
     ];
+
+    private static IEnumerable<string> Budgets(IReadOnlyList<BudgetAccount> budgets) => budgets.Count == 0
+        ? ["no origin has a budget; set one with: actors distribution set ID 'budget=100 GB per day'"]
+        : TextTable.Lines(
+        [
+            ["origin", "budget", "sent today", "may still send", "of that held by edges"],
+            .. budgets.Select(each => (string[])
+            [
+                each.Origin, Size(each.Budget), Size(each.Sent), Size(Math.Max(each.Budget, each.Granted) - each.Sent),
+                Size(each.Granted - each.Sent),
+            ]),
+        ]);
+
+    private static IEnumerable<string> TrafficTable(IReadOnlyList<TrafficEntry> traffic) => TextTable.Lines(
+    [
+        ["distribution", "to viewers today", "this month", "last month", "alarm"],
+        .. traffic.Select(each => (string[])
+            [each.Distribution, Size(each.Today), Size(each.ThisMonth), Size(each.LastMonth), each.Alarm?.ToString() ?? "-"]),
+    ]);
 
     private static IEnumerable<EdgeStatus> InOrder(NetworkStatus status) => status.Edges.OrderBy(edge => edge.Region, StringComparer.Ordinal);
 

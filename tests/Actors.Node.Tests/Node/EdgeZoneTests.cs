@@ -19,13 +19,16 @@ public sealed class EdgeZoneTests : IDisposable
 
     private readonly string _file = Path.GetTempFileName();
     private readonly Dictionary<string, string> _states = [];
+    private readonly Dictionary<string, Place> _places = [];
 
     public void Dispose() => File.Delete(_file);
 
     [Theory]
     [InlineData(NetworkStatus.Leaving)]
     [InlineData(NetworkStatus.Joining)]
-    public void An_edge_that_leaves_or_joins_is_not_named_even_by_its_own_name(string state)
+    [InlineData(NetworkStatus.Unreachable)]
+    [InlineData(NetworkStatus.OtherDomain)]
+    public void An_edge_that_takes_no_viewers_is_not_named_even_by_its_own_name(string state)
     {
         _states["e1"] = state;
 
@@ -54,6 +57,31 @@ public sealed class EdgeZoneTests : IDisposable
             ("198.51.100.0/24", LocationFile.Country("NA", "CA")), ("203.0.113.0/24", LocationFile.Country("EU", "PT")));
 
         Assert.Equal((America, Europe), (Answer(Zone(Open()), "198.51.100.7"), Answer(Zone(Open()), "203.0.113.7")));
+    }
+
+    [Theory]
+    [InlineData("AF", "NG", Europe)]
+    [InlineData("SA", "BR", America)]
+    [InlineData("OC", "AU", America)]
+    public void A_viewer_on_a_continent_without_edges_gets_the_nearest_continent(string continent, string country, string edges)
+    {
+        LocationFile.Write(
+            _file, ("192.0.2.0/25", LocationFile.Country("EU", "DE")), ("192.0.2.128/25", LocationFile.Country("NA", "US")),
+            ("198.51.100.0/24", LocationFile.Country(continent, country)));
+
+        Assert.Equal(edges, Answer(Zone(Open()), "198.51.100.7"));
+    }
+
+    [Fact]
+    public void The_place_that_a_region_states_goes_before_the_file()
+    {
+        LocationFile.Write(
+            _file, EdgeCities[0], ("198.51.100.0/24", LocationFile.City(35.7, 139.7)),
+            ("203.0.113.0/24", LocationFile.Country("EU", "PT")));
+        (_places["eu"], _places["us"]) = (new Place(1.3, 103.8, null, null), new Place(39, -77.5, null, null));
+
+        Assert.Empty(Zone(Open()).Unplaced);
+        Assert.Equal((Europe, America), (Answer(Zone(Open()), "198.51.100.7"), Answer(Zone(Open()), "203.0.113.7")));
     }
 
     [Theory]
@@ -140,6 +168,7 @@ public sealed class EdgeZoneTests : IDisposable
             select new EdgeStatus(
                 name, number < 128 ? "eu" : "us", $"192.0.2.{number}:80", _states.GetValueOrDefault(name, NetworkStatus.Serving),
                 1, null, 0, default, new Dictionary<string, double>(), [], []);
-        return new EdgeZone(new NetworkStatus("cdn.test", [new("10.0.0.0/8", "eu")], [.. edges]), [], new Random(1), locations);
+        var status = new NetworkStatus("cdn.test", [new("10.0.0.0/8", "eu")], [.. edges]) { Places = _places };
+        return new EdgeZone(status, [], new Random(1), locations);
     }
 }

@@ -1,48 +1,12 @@
 """Two edges whose public addresses are not their own, 'actors dns', and unbound with one stub zone. Start it with ./run."""
-import http.client, json, os, random, shlex, socket, struct, subprocess, tempfile, time, unittest
-from pathlib import Path
+import json, random, socket, struct, subprocess, unittest
 
-ACTORS = shlex.split(os.environ["ACTORS"])
+from processes import ACTORS, RESOLVER, dig, enter_namespace, get, short, start, start_resolver, until
+
 DNS = [*ACTORS, "dns", "--at", "http://127.0.0.1:8081"]
-RESOLVER = "127.0.0.1 -p 5353"
 FORMERR = 1
 QUESTION = b"\1a\3cdn\4test\0\0\1\0\1"
 LONG_NAMES = [f"{letter * 60}.{letter * 60}.test" for letter in "abcde"]
-
-
-def start(*command):
-    process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
-    unittest.addModuleCleanup(lambda: (process.kill(), process.communicate()))
-
-
-def until(what, condition):
-    end = time.monotonic() + 90
-    while time.monotonic() < end:
-        try:
-            if condition():
-                return
-        except OSError:
-            pass
-        time.sleep(0.2)
-    raise TimeoutError(what)
-
-
-def get(host, port, path):
-    connection = http.client.HTTPConnection(host, port, timeout=20)
-    try:
-        connection.request("GET", path)
-        response = connection.getresponse()
-        return response.status, response.read()
-    finally:
-        connection.close()
-
-
-def dig(query, server="127.0.0.1"):
-    return subprocess.run(f"dig -r @{server} +tries=1 {query}".split(), capture_output=True, text=True).stdout
-
-
-def short(query, server="127.0.0.1"):
-    return sorted(dig("+short " + query, server).splitlines())
 
 
 def message(*records, flags=0, questions=(QUESTION,)):
@@ -65,9 +29,7 @@ def send(data, seconds=5):
 
 
 def setUpModule():
-    assert os.getpid() == 1, "start this file with tests/Scripted/dns/run"
-    subprocess.run("ip link set lo up".split(), check=True)
-    folder = Path(unittest.enterModuleContext(tempfile.TemporaryDirectory()))
+    folder = enter_namespace()
     for n in 1, 2:
         (folder / f"e{n}.conf").write_text(f"""actors {{
           cluster = test, node = e{n}, data-directory = "{folder}/e{n}", http.port = 808{n}, insecure = on
@@ -90,32 +52,7 @@ def setUpModule():
     start(*DNS, "--listen", "127.0.0.1:54")
     start(*DNS, "--listen", "127.0.0.1:55", *(f"--name-server={name}" for name in LONG_NAMES))
     until("the name servers", lambda: all("NOERROR" in dig(f"-p {port} cdn.test") for port in (53, 54, 55)))
-
-    # With stub-prime, unbound uses the zone's own NS records. It refuses all other names.
-    (folder / "unbound.conf").write_text(f"""server:
-          interface: 127.0.0.1@5353
-          username: ""
-          chroot: ""
-          pidfile: ""
-          directory: "{folder}"
-          use-syslog: no
-          module-config: "subnetcache iterator"
-          send-client-subnet: 127.0.0.1
-          send-client-subnet: ::1
-          do-not-query-localhost: no
-          use-caps-for-id: yes
-          qname-minimisation-strict: yes
-          local-zone: "." refuse
-          local-zone: "cdn.test." transparent
-        stub-zone:
-          name: "cdn.test."
-          stub-addr: 127.0.0.1
-          stub-prime: yes
-        remote-control:
-          control-enable: no
-        """)
-    start("unbound", "-d", "-c", folder / "unbound.conf")
-    until("unbound", lambda: "REFUSED" in dig("other.example", RESOLVER))
+    start_resolver(folder)
 
 
 class Zone(unittest.TestCase):
@@ -124,15 +61,15 @@ class Zone(unittest.TestCase):
         self.assertEqual(403, get("127.0.0.9", 8192, "/")[0])
 
     def test_a_resolver_finds_the_published_addresses_through_the_ns_records(self):
-        self.assertEqual(["192.0.2.1", "192.0.2.2"], short("a.cdn.test", RESOLVER))
+        self.assertEqual(["192.0.2.2"], short("a.cdn.test", RESOLVER))
         self.assertEqual(["2001:db8::1"], short("a.e1.cdn.test AAAA", RESOLVER))
         self.assertEqual(["ns1.cdn.test.", "ns2.cdn.test."], [name.lower() for name in short("cdn.test NS", RESOLVER)])
         self.assertRegex(dig("a.cdn.test HTTPS", RESOLVER), r"(?s)NOERROR.*ANSWER: 0.*SOA")
         self.assertIn("198.51.100.0/24/24", dig("b.cdn.test +subnet=198.51.100.0/24", RESOLVER))
 
-    def test_the_nearest_edge_is_first(self):
+    def test_the_nearest_edge_is_named_alone(self):
         for query, edge in [("", 2), ("+tcp", 2), ("+subnet=198.51.100.0/24", 1), ("+subnet=2001:db8:5::/56", 2)] * 5:
-            self.assertEqual(f"192.0.2.{edge}", dig(f"a.cdn.test +short {query}").split()[0], query)
+            self.assertEqual([f"192.0.2.{edge}"], short(f"a.cdn.test {query}"), query)
 
     def test_queries_get_the_answers_of_the_standards(self):
         for query, answer in {
@@ -143,9 +80,9 @@ class Zone(unittest.TestCase):
             "a.cdn.test NS": r"NOERROR.*ANSWER: 0, AUTHORITY: 1",
             "a.cdn.test TYPE1000": r"NOERROR.*ANSWER: 0, AUTHORITY: 1",
             "a.cdn.test AAAA": r"ANSWER: 1,",
-            "a.cdn.test ANY": r"ANSWER: 2,",
+            "a.cdn.test ANY": r"ANSWER: 1,",
             "aB.cDn.TeSt +noedns": r"ADDITIONAL: 0.*;aB.cDn.TeSt",
-            r"a\.b\000.cdn.test": r"ANSWER: 2,",
+            r"a\.b\000.cdn.test": r"ANSWER: 1,",
             r"\200.cdn.test": r"REFUSED",
             "other.test": r"REFUSED.*qr rd;",
             "cdn.test CH TXT": r"REFUSED",
@@ -154,8 +91,8 @@ class Zone(unittest.TestCase):
             "cdn.test +opcode=15 +header-only": r"NOTIMP",
             "cdn.test +edns=1 +noednsneg": r"BADVERS.*ANSWER: 0.*version: 0",
             "cdn.test +ednsopt=100:00 +ednsflags=0x40 +zflag +dnssec": r"qr aa rd; QUERY.*flags: do; udp: 512\n;; QUESTION",
-            "cdn.test +nsid +expire +keepalive +padding=128": r"ANSWER: 2,",
-            "cdn.test +bufsize=1 +ignore": r"ANSWER: 2,",
+            "cdn.test +nsid +expire +keepalive +padding=128": r"ANSWER: 1,",
+            "cdn.test +bufsize=1 +ignore": r"ANSWER: 1,",
             "cdn.test +subnet=198.51.0.0/16": r"198.51.0.0/16/24",
             "cdn.test +subnet=0.0.0.0/0": r"0.0.0.0/0/0",
             "cdn.test NS +subnet=198.51.100.0/24": r"/24/0",

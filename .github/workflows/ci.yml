@@ -45,7 +45,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [tests, sweeps, upgrades, failover, faults, busy, akka, kubernetes, dns, wine, qemu, sites, conformance, museum]
+        part: [tests, sweeps, upgrades, failover, faults, busy, akka, kubernetes, dns, nginx, wine, qemu, sites, conformance, museum]
     # The sweeps need more memory than a standard runner has. The variable LARGE_RUNNER of the repository can name a larger one.
     runs-on: ${{ matrix.part == 'sweeps' && vars.LARGE_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: 360

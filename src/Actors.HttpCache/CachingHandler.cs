@@ -179,8 +179,16 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
             return true;
         if (answer.Headers.ContentLength is null)
             await body.WaitForLengthAsync(context.RequestAborted);
-        return answer.ContentLength is { } size
-            && (Responder.Ranges(context.Request, answer, size) is not [var first, ..] || (body.IsKept && first.From < body.Length + Parts.Far));
+        if (answer.ContentLength is not { } size)
+            return false;
+        return Responder.Ranges(context.Request, answer, size) switch
+        {
+            null or [] => true,
+
+            // Players begin so. A second request would spend a link that works only once.
+            [{ From: 0 }] when !fetch.MayJoin && answer.Headers.ContentLength is not null => true,
+            [var first, ..] => body.IsKept && first.From < body.Length + Parts.Far,
+        };
     }
 
     /// <summary>Sends what a fetch brings. A client that falls behind gets the rest by itself.</summary>

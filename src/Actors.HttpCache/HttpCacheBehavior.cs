@@ -43,7 +43,7 @@ public sealed class HttpCacheBehavior
     /// <summary>The key has headers that the origin does not name, so the origin cannot choose among the variants.</summary>
     internal bool AddsVariants { get; set; }
 
-    /// <summary>How long an error such as 404 is fresh if the origin does not say. With it, the other times do not count for errors.</summary>
+    /// <summary>How long an error such as 404 is fresh if the origin does not say. The least and default times then do not count.</summary>
     internal TimeSpan? ErrorTime { get; set; }
 
     /// <summary>
@@ -80,17 +80,22 @@ public sealed class HttpCacheBehavior
     {
         if (AgesFromArrival)
             freshness = freshness with { InitialAge = freshness.StatedAge };
+
+        // The time that a response has spent in the origin's own cache does not count against the maximum.
+        var spent = AgesFromArrival ? freshness.OriginAge : freshness.StatedAge;
         if (status >= StatusCodes.Status400BadRequest && ErrorTime is { } errorTime)
-            return freshness.IsExplicit ? freshness : freshness with { Lifetime = errorTime, IsImposed = errorTime > TimeSpan.Zero };
+        {
+            if (!freshness.IsExplicit)
+                return freshness with { Lifetime = errorTime, IsImposed = errorTime > TimeSpan.Zero };
+            return freshness.Lifetime - spent > MaxTime ? freshness with { Lifetime = MaxTime + spent } : freshness;
+        }
+
         var lifetime = freshness.IsExplicit || DefaultTime is null || !Storability.AllowsGuess(status) ? freshness.Lifetime : DefaultTime.Value;
         var minTime = isPersonal && freshness.OriginAllowsReuse ? TimeSpan.Zero : MinTime;
 
         // Even with a default time of 0, the copy could answer after a 304 or while the origin fails.
         var isImposed = lifetime < minTime || (!freshness.IsExplicit
             && (DefaultTime > TimeSpan.Zero || MinTime > TimeSpan.Zero || (DefaultTime is not null && !freshness.AlwaysValidate)));
-
-        // The time that a response has spent in the origin's own cache does not count against the maximum.
-        var spent = AgesFromArrival ? freshness.OriginAge : freshness.StatedAge;
         if (lifetime < minTime)
             lifetime = minTime;
         else if (lifetime - spent > MaxTime)

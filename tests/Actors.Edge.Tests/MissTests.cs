@@ -130,6 +130,36 @@ public sealed class MissTests
     }
 
     [Fact]
+    public void A_HEAD_gets_the_copy_of_an_owner_or_of_the_shield()
+    {
+        using var network = new TestNetwork("shield = eu");
+        network.Get("e1");
+
+        Assert.All(TestNetwork.Edges, edge => Assert.True(network.Send(edge, "HEAD", "/a").IsSuccessStatusCode));
+        Assert.Single(network.Asked);
+
+        network.Send("e4", "HEAD", "/other");
+        Assert.Equal([HttpMethod.Get, HttpMethod.Head], network.Asked.Select(asked => asked.Request.Method));
+    }
+
+    [Fact]
+    public void An_error_is_kept_no_longer_than_max_time()
+    {
+        using var network = new TestNetwork("max-time = 5 s");
+        network.Origin = (_, answer) =>
+        {
+            answer.StatusCode = System.Net.HttpStatusCode.Gone;
+            answer.Headers.Add("Cache-Control", "max-age=86400");
+        };
+        network.Get("e1");
+        network.Wait(6);
+
+        network.Get("e1");
+
+        Assert.Equal(2, network.Asked.Count);
+    }
+
+    [Fact]
     public void Requests_go_through_another_region_while_the_direct_path_is_slow()
     {
         using var network = new TestNetwork { LatencyMs = asked => asked.Edge is "e4" or "e5" ? 500 : 20 };

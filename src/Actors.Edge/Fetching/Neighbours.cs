@@ -1,9 +1,10 @@
-using System.Net;
 using System.Net.Http.Headers;
 using Actors.Edge.Following;
 using Actors.Edge.Peers;
 using Actors.Edge.Serving;
+using Actors.HttpCache;
 using Actors.HttpCache.Forwarding;
+using Actors.HttpCache.Telemetry;
 using Actors.Regions;
 
 namespace Actors.Edge.Fetching;
@@ -45,7 +46,8 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
         OutgoingRequest request, Visit visit, WatchedEdge edge, CancellationToken cancellation)
     {
         var response = await AskAsync(request, visit, new Hop(edge, Role.Shield), FreshCopy, cancellation);
-        if (response is { StatusCode: < HttpStatusCode.InternalServerError } && !response.Headers.Contains(PeerRequest.Failure))
+        var status = response?.Headers.NonValidated.TryGetValues("Cache-Status", out var lines) == true ? lines.ToString() : "";
+        if (Recorder.ResultOf(status) is HttpCacheResult.Hit)
             return response;
         response?.Dispose();
         return null;

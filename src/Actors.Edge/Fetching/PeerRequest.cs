@@ -57,7 +57,7 @@ internal sealed record PeerRequest(Role Role, string Distribution, long Edition,
         + (WantsMark ? $" {LegacyAnswers.Mark}" : "") + (Viewer?.StickyOrigin is { } position ? $" {position}" : "");
 
     private static bool Allows(Role role, string method) =>
-        role is Role.Relay || (role is Role.Owner or Role.Shield or Role.Deputy && HttpMethods.IsGet(method));
+        role is Role.Relay || (role is Role.Owner or Role.Shield or Role.Deputy && method is "GET" or "HEAD");
 
     private static Viewer? ViewerOf(string[] words) => words is [("http" or "https") and var scheme, var host, var text, ..]
         ? new Viewer(scheme, host, IPAddress.TryParse(text, out var address) ? address : null)

@@ -55,8 +55,10 @@ internal sealed class Upstream
     private async Task<HttpResponseMessage> SendAsync(OutgoingRequest request, NetworkVisit visit, CancellationToken cancellation)
     {
         // An edge of an earlier version would leave its connection to the origin logged in.
-        if (request.Fetch is not null && !ConnectionLoginHandler.IsLogin(request.Headers.Authorization)
-            && await FromEdgesAsync(request, visit, cancellation) is { } copy)
+        var copy = ConnectionLoginHandler.IsLogin(request.Headers.Authorization) ? null
+            : request.Fetch is null ? await PartFromEdgesAsync(request, visit, cancellation)
+            : await FromEdgesAsync(request, visit, cancellation);
+        if (copy is not null)
             return copy;
         var response = await (visit.Role switch
         {
@@ -82,7 +84,7 @@ internal sealed class Upstream
     {
         if (visit.Role is not Role.Deputy && _changed.TryRemove(visit.Key, out _))
             request.Headers.CacheControl = "no-cache";        // the owner and the shield then ask the origin
-        if (!_follower.HasLease && visit.Route.Site.Settings.Asks)
+        if (!TrustsEdges(visit))
             return null;
         if (visit.Role is Role.Deputy)
             return await _copies.FromAsync(visit.Hops is [var owner, ..] ? owner.Edge : null, request, visit, cancellation);
@@ -94,6 +96,26 @@ internal sealed class Upstream
         request.Fetch!.IsKeptElsewhere = hop.Role is Role.Owner && !visit.IsForRange && !isDeputy && _random.Next(KeepOneIn) > 0;
         return Neighbours.Adopt(copy, request, visit, hop.Edge);
     }
+
+    /// <summary>The copy of an owner can answer a <c>HEAD</c> or a range that causes no fetch. Null for any other request.</summary>
+    private async Task<HttpResponseMessage?> PartFromEdgesAsync(OutgoingRequest request, NetworkVisit visit, CancellationToken cancellation)
+    {
+        var isPart = request.Method == HttpMethod.Head || (request.Method == HttpMethod.Get && visit.IsForRange);
+        if (!isPart || visit is not { Role: Role.Edge, Bypasses: false, Route.Behavior.Cache.IsCached: true })
+            return null;
+        var headers = request.Headers;
+        var isForOrigin = request.Content is not null || _changed.ContainsKey(visit.Key)
+            || headers.CacheControl.Count + headers.IfMatch.Count + headers.IfUnmodifiedSince.Count > 0;
+        foreach (var hop in isForOrigin || !TrustsEdges(visit) ? [] : visit.Hops.DistinctBy(hop => hop.Role))
+        {
+            if (await _neighbours.CopyAsync(request, visit, hop.Edge, cancellation) is { } copy)
+                return copy;
+        }
+
+        return null;
+    }
+
+    private bool TrustsEdges(Visit visit) => _follower.HasLease || !visit.Route.Site.Settings.Asks;
 
     private bool ObeysMinTime(IHeaderDictionary request, HttpResponseMessage response)
     {

@@ -264,13 +264,18 @@ internal sealed class ViewerGate
     {
         var size = _request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>();
         var limit = route.MaxUpload(size?.MaxRequestBodySize);
+        var isHttp1 = !HttpProtocol.IsHttp2(_request.Protocol) && !HttpProtocol.IsHttp3(_request.Protocol);
+
+        // Without a limit of its own, the server reads a refused body for some seconds. Else a reset could overtake the answer.
         if (size is { IsReadOnly: false })
-            size.MaxRequestBodySize = limit;
+            size.MaxRequestBodySize = isHttp1 ? null : limit;
+        if (isHttp1 && limit is { } most && _request.Headers.TransferEncoding.Count > 0)
+            _request.Body = new LimitedUpload(_request.Body, most);
         var isTooLong = _request.ContentLength > limit;
         if (!isTooLong)
             return null;
 
-        // The server does not read such a body, and drops the connection. A client that reused it would lose its next request.
+        // The server drops the connection if the body takes too long. A client that reused it would lose its next request.
         var text = $"An upload to this path may have at most {limit} bytes (max-upload).";
         return HttpProtocol.IsHttp11(_request.Protocol) ? new(413, text, ("Connection", "close")) : new(413, text);
     }

@@ -47,6 +47,8 @@ internal readonly record struct ByteRange(long From, long Length)
         var ends = text.Split('-');
         if (ends.Length != 2 || !Read(ends[0], out var first) || !Read(ends[1], out var last) || (first ?? last) is null || last < first)
             return null;
+        if (first is null && size == 0 && last > 0)
+            return null;        // the end of an empty body exists, but no Content-Range can name it
         if (first is null)
             return new ByteRange(Math.Max(0, size - last!.Value), Math.Min(size, last.Value));
         return first >= size ? new ByteRange(size, 0) : new ByteRange(first.Value, Math.Min(last ?? long.MaxValue, size - 1) - first.Value + 1);

@@ -64,7 +64,7 @@ public sealed class SwarmSweep
     /// <summary>The number of client operations that were checked.</summary>
     public long Operations { get; private set; }
 
-    /// <summary>The searches for linearizability of all runs.</summary>
+    /// <summary>The searches for linearizability of all runs. Check them: with many unknown outcomes, a search can end undecided.</summary>
     public SearchCounts Searches { get; private set; }
 
     /// <summary>The smallest number of operations in one run, without failed runs.</summary>

@@ -8,6 +8,7 @@ public sealed record EffectSettings
     private static readonly TimeSpan Longest = TimeSpan.FromDays(7);
 
     /// <summary>The most calls that run on one node at the same time, each for another shard key. Default 256.</summary>
+    /// <remarks>Lower it for a handler that computes for long, because it takes cores from the replicas.</remarks>
     public int MaxConcurrency { get; init; } = 256;
 
     /// <summary>A call that takes longer is cancelled, and counts as a failure. Default 10 minutes.</summary>

@@ -57,7 +57,7 @@ public interface IKeyspace
     /// <summary>Watches the changes of all keys that begin with <paramref name="prefix"/>. Changes of one shard key come in their order. The keyspace must have the state machine <c>key-value</c>.</summary>
     /// <remarks>
     /// Items with <see cref="KeyValueChange.IsPosition"/> may come at any time, such as after an election. They have no key, and only
-    /// move the position on.
+    /// move the position on. This node gets all changes of the shards that may have such keys, and drops those of other keys.
     /// </remarks>
     /// <param name="prefix">The beginning of the keys. Empty for all keys.</param>
     /// <param name="after">Only changes after this <see cref="KeyspaceChange.Position"/> are returned. With null the watch begins with the next change.</param>

@@ -8,6 +8,7 @@ namespace Actors.Replication;
 /// transferred, without code of its own. An implementation must be deterministic. It uses no clock, no random source and no I/O, and keeps no state in fields between calls.
 /// A field may cache data that is also in the space. One instance serves one replica, and is called from one thread at a time.
 /// In a keyspace, a class that changes its fields gets a new instance for each call. The state can be used only until its call returns.
+/// A class with mutable tables of more than about 50 entries also gets an instance for each call there. No instance is disposed.
 /// </remarks>
 public interface IStateMachine
 {
@@ -16,7 +17,10 @@ public interface IStateMachine
     byte HighestLevel => 1;
 
     /// <summary>Applies one committed command. It is called once for each entry, in the same order on every replica.</summary>
-    /// <remarks>An exception is a deterministic result: all changes of the call are undone, and the client gets a failed reply with the message.</remarks>
+    /// <remarks>
+    /// An exception is a deterministic result: all changes of the call are undone, and the client gets a failed reply. The reply has the
+    /// message of a <see cref="CommandRejectedException"/>, and only the type of any other exception.
+    /// </remarks>
     /// <param name="command">The bytes that the client submitted.</param>
     /// <param name="context">State, position and log time of the command.</param>
     /// <param name="reply">The buffer for the reply. The reply is kept for repeated requests, so it should be small.</param>

@@ -1,7 +1,10 @@
 namespace Actors.Replication;
 
 /// <summary>The name of a state machine in backups, so that its class can be renamed. The default is the class's full name.</summary>
-/// <remarks>A backup fits if it has this name, a former one, or the class's full name. Assembly versions do not count.</remarks>
+/// <remarks>
+/// A backup fits if it has this name, a former one, or the class's full name. Assembly versions do not count. After a change of this
+/// name, an earlier release restores the new backups only if it lists the new name too. A derived class does not inherit the attribute.
+/// </remarks>
 [AttributeUsage(AttributeTargets.Class, Inherited = false)]
 public sealed class StateMachineNameAttribute : Attribute
 {

@@ -16,6 +16,10 @@ public sealed record Effect<TEffect>(TEffect Value, Guid Id)
 }
 
 /// <summary>Carries out the effects of a group or keyspace. Those of one shard key come one after the other, in their order.</summary>
+/// <remarks>
+/// A handler runs on its own threads, also after an <c>await</c>. After <c>ConfigureAwait(false)</c> or in <c>Task.Run</c>, it shares the
+/// thread pool with the replicas, and the node raises the pool's minimum unless <c>ThreadPoolMinThreads</c> fixes it.
+/// </remarks>
 public interface IEffectHandler<TEffect>
 {
     /// <summary>Called at least once for each effect. After an exception it is tried again, and later ones of its key wait.</summary>

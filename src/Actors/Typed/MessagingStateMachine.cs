@@ -15,6 +15,7 @@ public abstract class MessagingStateMachine<TCommand, TReply>(IValueCodec? codec
     private const int MaxCommandBytes = 32_000;     // a message must fit a batch of steps
 
     /// <summary>While so many messages wait in the group or shard, a client's command cannot send. A change needs a new level.</summary>
+    /// <remarks>Messages, returns and timers may always send, so two full outboxes never wait for each other.</remarks>
     protected virtual int OutboxLimit => 10_000;
 
     /// <summary>The shard key of the command or query; empty in a group.</summary>
@@ -30,6 +31,10 @@ public abstract class MessagingStateMachine<TCommand, TReply>(IValueCodec? codec
         : throw Guarded.Abort(new NotNowException("messages and timers begin when all nodes of the group have been up with this version"));
 
     /// <summary>Sends a command to a shard key of a keyspace. Messages to the same shard key keep their order.</summary>
+    /// <remarks>
+    /// The message waits while the sender's nodes do not know the keyspace, while it is above the target's level, or while the target
+    /// cannot read it. With a <see cref="JsonCodec"/>, it is also unreadable if it has members and the target knows none of them.
+    /// </remarks>
     protected void Send<TMessage>(string keyspace, string shardKey, TMessage message) =>
         Post(keyspace, Checked(shardKey, "shard key"), message);
 

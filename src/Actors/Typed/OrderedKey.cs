@@ -10,6 +10,7 @@ namespace Actors.Typed;
 /// <remarks>
 /// A key comes before all longer keys that begin with its parts. The default has no parts, and comes first. Use the same type in the same
 /// position of all keys of a collection. Collections store the text of <see cref="ToString"/> with any codec, so that text never changes.
+/// The key of the collection must be this type itself, and not a record that has one. A key does not give its parts back.
 /// </remarks>
 [JsonConverter(typeof(OrderedKeyJsonConverter))]
 public readonly record struct OrderedKey : IComparable<OrderedKey>

@@ -15,7 +15,11 @@ public class TypedKeyspace<TCommand, TReply>(IKeyspace keyspace, IValueCodec? co
         keyspace.ListShardKeysAsync(from, limit, cancellation);
 
     /// <summary>Deletes the collections, timers and idempotency tokens of a shard key, and says what is left.</summary>
-    /// <remarks>Its waiting messages and effects are still carried out, but their returns and results are dropped.</remarks>
+    /// <remarks>
+    /// Its waiting messages and effects are still carried out, but their returns and results are dropped. Beyond 2,000 timers or tokens,
+    /// it takes further steps, and each deletes the collections again. While a split or merge copies the key, the call gets
+    /// <see cref="Outcome.Overloaded"/>. The numbers of the key's effects begin again.
+    /// </remarks>
     /// <exception cref="Replication.Operations.OperationFailedException">There is no reply. The call may be repeated.</exception>
     public Task<ShardKeyDeletion> DeleteAsync(string key, CancellationToken cancellation = default) =>
         DeleteAsync(key, forgetSenders: false, cancellation);
@@ -24,7 +28,8 @@ public class TypedKeyspace<TCommand, TReply>(IKeyspace keyspace, IValueCodec? co
     /// <param name="key">The shard key.</param>
     /// <param name="forgetSenders">
     /// True also ends the channels to this key, for senders that can no longer close them. A message that its sender has not settled
-    /// yet may then be applied again.
+    /// yet may then be applied again. A channel is the record by which a sender and its target count their messages. It stays open if its
+    /// sender is deleted or lost, or if one end was restored without the other.
     /// </param>
     /// <param name="cancellation">Ends the waiting.</param>
     public Task<ShardKeyDeletion> DeleteAsync(string key, bool forgetSenders, CancellationToken cancellation = default) =>

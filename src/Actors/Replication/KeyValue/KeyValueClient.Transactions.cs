@@ -26,6 +26,7 @@ public sealed partial class KeyValueClient
     }
 
     /// <summary>Like <see cref="PutAsync"/>. The key is deleted after <paramref name="timeToLive"/>, and never before.</summary>
+    /// <remarks>While a group has keys that expire, each write to it also reads the old value.</remarks>
     public async Task<WriteResult> PutExpiringAsync(
         ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, TimeSpan timeToLive,
         Precondition condition = default, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)

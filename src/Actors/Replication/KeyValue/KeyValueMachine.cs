@@ -7,7 +7,7 @@ namespace Actors.Replication.KeyValue;
 /// <summary>The default state machine: a map from keys to values. Each key has a revision. Keys are ordered and compared as unsigned bytes.</summary>
 /// <remarks>
 /// The revision of a key is the index of the command that wrote it last, so a put without condition reads nothing. The revisions of a key always
-/// grow, even when it is deleted and written again. Each change of a value publishes one event. See <c>docs/reference/key-value.md</c>.
+/// grow, even when it is deleted and written again. Each change of a value publishes one event. See <c>docs/develop/key-value.md</c>.
 /// </remarks>
 [StateMachineName(MachineNames.KeyValue)]
 public sealed partial class KeyValueMachine : IStateMachine, IQuotesData, INeedsNoGuard, IPrefetches

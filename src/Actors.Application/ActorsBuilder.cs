@@ -28,6 +28,7 @@ public sealed class ActorsBuilder
     public bool FastFailover { get; set; }
 
     /// <summary>Akka.Remote sends and receives many messages with one system call.</summary>
+    /// <inheritdoc cref="TransportHosting.WithBufferedTransport" path="/remarks"/>
     public bool BufferedTransport { get; set; }
 
     /// <summary>Peers cannot deploy actors or name types. So each message between nodes needs a name, or a serializer of its own.</summary>
@@ -82,6 +83,7 @@ public sealed class ActorsBuilder
     }
 
     /// <summary>Runs a projection once in the cluster. The services get the typed group of a state machine.</summary>
+    /// <remarks>To give that group other settings, add it yourself in <see cref="ConfigureNode"/>.</remarks>
     /// <typeparam name="TProjection">Its constructor may ask for services.</typeparam>
     /// <param name="name">The name of the projection, and of the group of a state machine.</param>
     /// <param name="source">Null for all events.</param>

@@ -69,6 +69,10 @@ public interface IGroupCatalog
     CatalogGroup? Find(string name) => Groups.FirstOrDefault(group => group.Id.Value == name);
 
     /// <summary>Creates a group on all nodes. It still exists after a restart.</summary>
+    /// <remarks>
+    /// While a node is down, the group starts on a majority of its nodes, and gets the others later. But with <c>members</c> or
+    /// <c>durability = memory</c>, it waits for all its members.
+    /// </remarks>
     /// <param name="name">1 to 64 of a-z, 0-9, '-', '_', '.', beginning with a letter or digit, and not with <c>actors.</c></param>
     /// <param name="settings">The settings of <c>actors.groups.NAME</c> in HOCON. Items of a list are separated by commas.</param>
     /// <returns>The result. If it is not <see cref="GroupCreation.Created"/>, also one line that says why.</returns>
@@ -84,6 +88,10 @@ public interface IGroupCatalog
         throw new NotSupportedException($"{GetType().Name} cannot delete");
 
     /// <summary>Deletes a created or retired group or keyspace with all its data. Once it has begun, the cluster completes it.</summary>
+    /// <remarks>
+    /// The name can be created again. The shards of a second keyspace <c>orders</c> are then <c>orders.s10001</c> and so on, and its
+    /// clients must connect again. A deleted group may also return in the configuration, but a keyspace may not.
+    /// </remarks>
     /// <param name="plan">From <see cref="PlanDeletionAsync"/>, or just the name.</param>
     /// <param name="cancellation">Ends the waiting, and takes nothing back.</param>
     /// <exception cref="KeyNotFoundException">Nothing with this name was created or is retired.</exception>

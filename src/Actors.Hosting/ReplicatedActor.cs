@@ -9,6 +9,7 @@ namespace Actors.Hosting;
 /// <summary>An actor that keeps its state in a replicated <see cref="StateMachine{TCommand, TReply, TEffect}"/>. Start one on each node: together they behave as one actor.</summary>
 /// <remarks>
 /// The actor submits each <typeparamref name="TCommand"/> that it receives, one at a time. The sender gets the reply, or a <see cref="Status.Failure"/> with an <see cref="OperationFailedException"/>.
+/// A reply of null arrives as <see cref="Status.Success"/>.
 /// </remarks>
 /// <param name="group">The group of the state machine.</param>
 /// <param name="codec">The codec of the state machine; null for JSON.</param>

@@ -36,6 +36,10 @@ public static class ReplicationClient
     }
 
     /// <summary>Starts a client of one group.</summary>
+    /// <remarks>
+    /// The nodes must be able to reach the address of the actor system. For TLS, give it <see cref="NodeIdentity.ToSetup"/> and
+    /// <see cref="NodeIdentity.ToConfig"/> of a certificate that the nodes trust.
+    /// </remarks>
     /// <param name="system">An actor system with the name of the cluster, Akka.Remote, and <see cref="ActorsConfig.Default"/> in its configuration.</param>
     /// <param name="nodes">The nodes of the cluster: name to <c>host:port</c>. The group's members must be among them.</param>
     /// <param name="group">The group's name.</param>

@@ -144,6 +144,10 @@ public static class ReplicationHosting
     }
 
     /// <summary>The replicated groups of an actor system that was started with <c>WithReplication</c>.</summary>
+    /// <remarks>
+    /// All calls and watches end with the actor system. A write that may have been sent is then <see cref="Outcome.Unknown"/>, and any
+    /// other request is <see cref="Outcome.Unavailable"/>.
+    /// </remarks>
     /// <exception cref="ConfigurationException">It was not.</exception>
     public static IReplication GetReplication(this ActorSystem system) => IHostedNode.Of(system).Node.Replication;
 
@@ -163,6 +167,10 @@ public static class ReplicationHosting
     /// Adds a whole node from its configuration: an actor system named after the cluster, on this node's address, in an Akka cluster with all nodes, with
     /// replication.
     /// </summary>
+    /// <remarks>
+    /// The node has no split brain resolver, and may need a <see cref="NodeRestart"/>. It refuses Akka's JSON with type names, because a
+    /// peer could run code with it. So bind a serializer to your own messages.
+    /// </remarks>
     /// <param name="services">The services of the host. Akka's log goes to the host's logging.</param>
     /// <param name="config">The node's configuration, usually from <see cref="ConfigFile.Load"/>: the block <c>actors</c> and settings of Akka.</param>
     /// <param name="stateMachines">State machines by the name that a group's <c>state-machine</c> setting uses, in addition to <c>key-value</c>.</param>
@@ -187,7 +195,8 @@ public static class ReplicationHosting
 
     /// <summary>
     /// Makes the application a node, in place of <c>WithRemoting</c>, <c>WithClustering</c> and <c>WithReplication</c>. The nodes form
-    /// their Akka cluster by themselves. Serializers and the split brain resolver stay those of the application.
+    /// their Akka cluster by themselves unless they have seed nodes, also beside Cluster.Bootstrap. Serializers and the split brain
+    /// resolver stay those of the application.
     /// </summary>
     /// <remarks>The host stops with exit code 1 when the cluster refuses the node, or most nodes are in another Akka cluster.</remarks>
     /// <param name="builder">The builder.</param>

@@ -13,6 +13,7 @@ public static class PersistTrace
     private static readonly ConditionalWeakTable<object, StrongBox<ActivityContext>> Parents = [];
 
     /// <summary>Makes the write of an event a part of a trace. Nothing of that is stored.</summary>
+    /// <remarks>So the trace does not continue in the handler of <c>Persist</c>, or in a projection.</remarks>
     /// <param name="persisted">The event, which is also the result. Give each write its own object.</param>
     /// <param name="traceParent">
     /// The <see cref="Activity.Id"/> of the caller's span. Without a valid one, the write continues the actor's current span, if any.

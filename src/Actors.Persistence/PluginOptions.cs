@@ -7,7 +7,12 @@ using Akka.Persistence.Hosting;
 namespace Actors.Persistence;
 
 /// <summary>A replicated journal, for Akka's <c>WithJournal</c> and <c>ShardOptions</c>.</summary>
-/// <remarks>The builder also needs <see cref="PersistenceHosting.WithReplicatedPersistence"/>.</remarks>
+/// <remarks>
+/// The builder also needs <c>AddActors</c>, <c>AddReplication</c> or <see cref="PersistenceHosting.WithReplicatedPersistence"/>.
+/// <c>Serializer</c> replaces only the binding of <c>System.Object</c>. A circuit breaker is slow, so the journal has one only if you set
+/// <c>max-failures</c>, or a <c>call-timeout</c> below <c>timeout</c>. Akka's health check commits an empty command in each group, and
+/// fails after 3 s.
+/// </remarks>
 /// <param name="isDefaultPlugin">True makes it the journal of all actors that name no other.</param>
 /// <param name="identifier">The last part of the plugin id. Each id has its own data.</param>
 public sealed class ReplicatedJournalOptions(bool isDefaultPlugin = true, string identifier = "replicated")
@@ -47,7 +52,7 @@ public sealed class ReplicatedJournalOptions(bool isDefaultPlugin = true, string
 }
 
 /// <summary>A replicated snapshot store, for Akka's <c>WithSnapshot</c> and <c>ShardOptions</c>.</summary>
-/// <remarks>The builder also needs <see cref="PersistenceHosting.WithReplicatedPersistence"/>.</remarks>
+/// <remarks>The builder also needs a journal: see <see cref="ReplicatedJournalOptions"/>.</remarks>
 /// <param name="isDefaultPlugin">True makes it the snapshot store of all actors that name no other.</param>
 /// <param name="identifier">The last part of the plugin id. The snapshots are in the groups of the journal with this identifier.</param>
 public sealed class ReplicatedSnapshotOptions(bool isDefaultPlugin = true, string identifier = "replicated")

@@ -15,7 +15,10 @@ public sealed class NamedTypeOptions
     public bool ReadOnly { get; set; }
 
     /// <summary>True when a possible loss is refused like a certain one, and at the start if the types show it.</summary>
-    /// <remarks>Examples are a private field that is not read back, and an attribute of Newtonsoft.Json. By default they warn.</remarks>
+    /// <remarks>
+    /// Examples are a private field that is not read back, a set that returns as a list, and an attribute of Newtonsoft.Json. Without this
+    /// option, they warn. It is on by default for <c>[Name]</c>, and off for <see cref="NamedTypesHosting.WithNamedTypes"/>.
+    /// </remarks>
     public bool Strict { get; set; }
 
     /// <summary>The settings of JSON. They must read all that earlier settings have stored.</summary>
@@ -38,6 +41,10 @@ public sealed class NamedTypeOptions
     }
 
     /// <summary>Keeps readable what Akka's JSON serializer has stored while <typeparamref name="T"/> had another name.</summary>
+    /// <remarks>
+    /// It also covers the arrays, lists and dictionaries of the type. A class that has only moved to another assembly needs its unchanged
+    /// name.
+    /// </remarks>
     /// <typeparam name="T">An event or snapshot, or a type inside one.</typeparam>
     /// <param name="fullName">The former full name of the class without its assembly, such as <c>Shop.Cart+Added</c>.</param>
     public NamedTypeOptions AddFormerName<T>(string fullName)

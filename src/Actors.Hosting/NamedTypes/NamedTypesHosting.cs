@@ -18,6 +18,8 @@ public static class NamedTypesHosting
     /// <summary>Serializes the types that <typeparamref name="TBase"/> lists, with the JSON rules of typed state machines.</summary>
     /// <remarks>
     /// A running application needs a roll-out with <see cref="NamedTypeOptions.ReadOnly"/> first. Further calls add further base types.
+    /// For messages between state machines, pass the base type that they already have, because a second list could change them. With
+    /// former names, add your own <c>NewtonSoftJsonSerializerSetup</c> first.
     /// </remarks>
     /// <typeparam name="TBase">An interface or class that names its types, or itself, with <c>[JsonDerivedType]</c>.</typeparam>
     /// <param name="builder">The builder.</param>

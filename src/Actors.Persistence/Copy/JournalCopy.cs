@@ -28,6 +28,7 @@ public static class JournalCopy
     /// <remarks>
     /// Events that the source has deleted since an earlier copy are deleted in the target too. Offsets and the order between ids are
     /// lost, and events are read and written again with today's classes. <see cref="SqlImportHosting.WithSqlImport"/> keeps all that.
+    /// If the last event of an id is skipped, another kind of journal uses its sequence number again.
     /// </remarks>
     /// <param name="system">An actor system with the settings of all four plugins, and the serializers of the events.</param>
     /// <param name="ids">

@@ -10,7 +10,8 @@ namespace Actors.Persistence;
 /// <summary>A lease of Akka.Coordination that a replicated group keeps. Singletons, sharding and the split brain resolver use it by <see cref="ReplicatedLeaseOption"/>.</summary>
 /// <remarks>
 /// <see cref="CheckLease"/> is true on at most one node at a time. It uses only monotonic clocks. The lease of a dead owner is free after <c>heartbeat-timeout</c>, and <see cref="Acquire()"/> waits
-/// for it.
+/// for it. It returns false as soon as the owner renews the lease. An owner that cannot renew learns of the loss half a
+/// <c>heartbeat-interval</c> before the lease ends, and has that time to stop.
 /// </remarks>
 public sealed class ReplicatedLease : Akka.Coordination.Lease
 {

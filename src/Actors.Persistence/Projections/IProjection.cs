@@ -20,6 +20,7 @@ public interface IProjection
 public interface IProjection<TCommand> : IProjection where TCommand : class
 {
     /// <summary>The command for an event, or null to pass over it. This runs outside of the group, so it cannot use the state.</summary>
+    /// <remarks>An event's commands must fit into <c>max-command-bytes</c>. Those of a batch share one <c>Context.Index</c>.</remarks>
     TCommand? CommandOf(EventEnvelope envelope);
 
     IProjectionTarget IProjection.TargetIn(IReplicatedGroup group) => this is ITakesCommands<TCommand> machine
@@ -41,7 +42,11 @@ public abstract class DatabaseProjection(DbDataSource database) : IProjection
     protected abstract Task ClearAsync(DbTransaction transaction, CancellationToken cancellation);
 
     /// <summary>True if a failure is not the event's fault. The event then comes again without limit, and is never skipped.</summary>
-    /// <remarks>By default, these are the time-outs, deadlocks and lost connections of PostgreSQL, MySQL, SQL Server and SQLite.</remarks>
+    /// <remarks>
+    /// By default, these are the time-outs, deadlocks and lost connections of PostgreSQL, MySQL, SQL Server and SQLite, and a group's
+    /// outcomes <c>Unavailable</c>, <c>Overloaded</c> and <c>Expired</c>. <c>Unknown</c> is not transient, because each retry could
+    /// apply the command again.
+    /// </remarks>
     protected virtual bool IsTransient(Exception failure) => TransientFailures.Include(failure);
 }
 

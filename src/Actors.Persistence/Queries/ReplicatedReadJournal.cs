@@ -15,6 +15,8 @@ namespace Actors.Persistence;
 /// A query without <c>Current</c> in its name continues with new events. Events by tag and all events come in the order of their commit.
 /// Their offset is a <see cref="Sequence"/>, after which a later query continues. With several groups, only the events of one id are in
 /// order, and the offset is a <see cref="GroupOffsets"/>. A query may also begin with <see cref="Offset.FromEnd"/>.
+/// Persistence ids come in the order in which they were first stored. An offset beyond the journal's end fails the query. So does an
+/// unreadable event, with a <c>SerializationException</c> that names the offset from which a query passes over it.
 /// </remarks>
 public sealed class ReplicatedReadJournal
     : IPersistenceIdsQuery, ICurrentPersistenceIdsQuery, IEventsByPersistenceIdQuery, ICurrentEventsByPersistenceIdQuery,

@@ -10,6 +10,8 @@ public static class RepeatingAsk
     /// <remarks>
     /// The message may arrive several times. So it must be idempotent, or have an id that the entity gives to a
     /// <see cref="RequestMemory"/>. The default time-out is <c>akka.actor.ask-timeout</c>, or one minute if that is infinite.
+    /// After silence, the message is sent after 1 s, after 2 s more, and then every 4 s, within a budget of about one repetition for ten
+    /// requests. After a removal, it is sent three times in 2 s.
     /// </remarks>
     /// <param name="recipient">A shard region, or the proxy of a region or singleton.</param>
     /// <param name="message">The request.</param>

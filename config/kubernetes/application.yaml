@@ -1,4 +1,6 @@
 # An application of client nodes, in an Akka cluster of their own. The image has the sample docs/samples/Actors.Carts.
+# Its pods find each other by DNS, and a lease chooses the one that may bootstrap their Akka cluster.
+# Each shard has a lease too, so no cart runs twice. The sample's own routes have no login.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: carts }

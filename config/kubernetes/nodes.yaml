@@ -34,6 +34,7 @@ spec:
   selector: { app: store }
   ports: [{ name: https, port: 8081 }]
 ---
+# The drain of machines takes one pod at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: store }
@@ -72,11 +73,14 @@ spec:
           securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           startupProbe:
             { httpGet: { scheme: HTTPS, port: 8081, path: /healthz/live }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 150 }
+          # It needs no quorum, so an outage restarts no pod.
           livenessProbe: { httpGet: { scheme: HTTPS, port: 8081, path: /healthz/live }, timeoutSeconds: 5, failureThreshold: 6 }
+          # A roll-out stops the next pod only when this one has caught up. A group without a leader holds nothing back.
           readinessProbe: { httpGet: { scheme: HTTPS, port: 8081, path: /healthz/serving }, periodSeconds: 2, timeoutSeconds: 5 }
           lifecycle:
             preStop:
-              # Waits while a group needs this node, and leaves 30 s for the stop. The certificate does not name the pod's own address.
+              # Waits while a group needs this node, and leaves 30 s for the stop. It cannot prevent the stop.
+              # The certificate does not name the pod's own address.
               exec:
                 command:
                   - timeout
@@ -93,6 +97,7 @@ spec:
             - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: config, configMap: { name: store } }
+        # The secret of cert-manager and the token form one TLS folder.
         - { name: certs, projected: { sources: [{ secret: { name: store-tls } }, { secret: { name: store-token } }] } }
         - { name: tmp, emptyDir: {} }
   volumeClaimTemplates:

@@ -6,8 +6,8 @@ using Actors.Timing;
 namespace Actors.Replication;
 
 /// <summary>
-/// The metrics of one replica, under the meter <c>Actors</c>. <c>docs/operate/telemetry.md</c> lists them for operators, with units and
-/// alarms.
+/// The metrics of one replica, under the meter <c>Actors</c>. Operators read their descriptions in <c>/metrics</c>, and
+/// <c>config/alarms.yml</c> has the alarms.
 /// </summary>
 /// <remarks>The replica writes them on its own thread, and a collector reads them on another one. Without a listener a histogram or counter costs one branch.</remarks>
 internal sealed class ReplicaMeter

@@ -9,8 +9,8 @@ internal static class IdentityFile
     private const string Title = "actors data folder, format ";
 
     /// <summary>
-    /// The format of version 0.1.0. The number covers the layout of everything in the folder. <c>docs/internals/storage.md</c>, Stored
-    /// records, says when a new number is needed.
+    /// The format of version 0.1.0. The number covers the layout of everything in the folder. Stored records in
+    /// <c>src/Actors/Storage/README.md</c> says when a new number is needed.
     /// </summary>
     public const int FirstFormat = 3;
 

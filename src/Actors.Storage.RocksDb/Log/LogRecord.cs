@@ -6,7 +6,7 @@ using Operation = Actors.Storage.WriteSet.Operation;
 namespace Actors.Storage;
 
 /// <summary>The bytes of a record: one write set, after a header that says where the record belongs and which record is before it.</summary>
-/// <remarks><c>docs/internals/storage.md</c> has the layout. Released versions write it, so it stays as it is.</remarks>
+/// <remarks><c>README.md</c> in this folder has the layout. Released versions write it, so it stays as it is.</remarks>
 internal static class LogRecord
 {
     /// <summary>Checksum of everything after it, checksum of the record before, place, and length of the operations: 8 bytes each.</summary>

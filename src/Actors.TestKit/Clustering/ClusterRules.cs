@@ -5,7 +5,7 @@ using Actors.Replication;
 namespace Actors.TestKit;
 
 /// <summary>
-/// Checks the rules of <c>docs/internals/cluster.md</c> in the steps that could break them. Create it before the first node.
+/// Checks the rules of <c>src/Actors/Clustering/README.md</c> in the steps that could break them. Create it before the first node.
 /// </summary>
 /// <remarks>All groups must have at least three copies. <see cref="ClusterSwarm"/> checks that requests need no root.</remarks>
 internal sealed class ClusterRules

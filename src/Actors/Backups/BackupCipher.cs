@@ -5,7 +5,7 @@ using Actors.Wire;
 
 namespace Actors.Backups;
 
-/// <summary>Names, compresses and encrypts chunks. <c>docs/internals/backups.md</c> has the layout.</summary>
+/// <summary>Names, compresses and encrypts chunks. <c>README.md</c> in this folder has the layout.</summary>
 internal sealed class BackupCipher
 {
     public const int LeastKeyBytes = 32;

@@ -144,6 +144,7 @@ public abstract class ApplyContext
     public abstract long Index { get; }
 
     /// <summary>Log time. The primary assigns it, so it is the same on every replica, and it never goes back.</summary>
+    /// <remarks>It runs at 0.9 to 1.1 times the real speed. So after a long stop of the group, it lags the wall clock for days.</remarks>
     public abstract DateTimeOffset Timestamp { get; }
 
     /// <summary>Tells the watchers of <paramref name="key"/> about a change. Its number is <see cref="Index"/>, so a command can publish at most one event for each key.</summary>

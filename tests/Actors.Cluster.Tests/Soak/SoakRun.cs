@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace Actors.Cluster.Tests.Soak;
 
 /// <summary>
-/// Runs all features together under random faults, and upgrades the nodes from the first release on the way. See docs/internals/tests.md.
+/// Runs all features together under random faults, and upgrades the nodes from the first release on the way. See README.md here.
 /// </summary>
 internal sealed class SoakRun(Deployment machines, Prometheus prometheus, ChangingSite site, int seed, CancellationToken cancel)
 {

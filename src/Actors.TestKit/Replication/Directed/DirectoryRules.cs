@@ -7,7 +7,7 @@ using Actors.Replication;
 
 namespace Actors.TestKit;
 
-/// <summary>Checks each change of a group's record against the rules in <c>docs/internals/directory.md</c>.</summary>
+/// <summary>Checks each change of a group's record against the rules in <c>src/Actors/GroupDirectory/README.md</c>.</summary>
 /// <remarks>
 /// Correct replicas seldom send a request that the directory must refuse. So for each new record, such requests are also tried on a copy of
 /// the directory's state.

@@ -7,7 +7,7 @@ using Akka.Event;
 namespace Actors.TestKit;
 
 /// <summary>
-/// Checks that replicas act only in the view that the directory has given them, as <c>docs/internals/chain.md</c> describes.
+/// Checks that replicas act only in the view that the directory has given them, as <c>docs/internals/replication.md</c> describes.
 /// </summary>
 /// <remarks>
 /// It sees each step of a replica: the message, the role, the writes, and what is sent, even if the network drops it. So a broken rule is

@@ -7,7 +7,7 @@ using Actors.Wire;
 namespace Actors.Clustering;
 
 /// <summary>What a data folder keeps about its cluster. Changes gather here until <see cref="TakeWrites"/>.</summary>
-/// <remarks>The keys are in the table Meta and begin with a zero byte. See Stored records in <c>docs/internals/storage.md</c>.</remarks>
+/// <remarks>The keys are in the table Meta and begin with a zero byte. See Stored records in <c>src/Actors/Storage/README.md</c>.</remarks>
 internal sealed class RootStore(IStore store)
 {
     public const string Identity = "identity";

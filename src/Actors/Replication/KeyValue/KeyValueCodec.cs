@@ -6,7 +6,7 @@ namespace Actors.Replication.KeyValue;
 /// <summary>The byte layouts of the key-value machine: commands, queries, replies, and the record that is both state and event.</summary>
 /// <remarks>
 /// Integers are little-endian. A length comes before its bytes (16 bits for keys, 32 for values). <c>…</c> means all remaining bytes. The
-/// layouts are in <c>docs/internals/storage.md</c>.
+/// layouts are in <c>README.md</c> in this folder.
 /// Every length is checked before it is used. Nothing is allocated for a length that was only read, and remaining bytes are an error. Bytes that do not
 /// fit a layout always cause a <see cref="CommandRejectedException"/>.
 /// </remarks>

@@ -8,7 +8,7 @@ namespace Actors.Replication;
 /// <summary>The keys of a group in the node's store. Every key begins with the length and the name of the group.</summary>
 /// <remarks>
 /// Released versions have written these keys and their values. Before you change one, see Stored records in
-/// <c>docs/internals/storage.md</c>.
+/// <c>src/Actors/Storage/README.md</c>.
 /// A group in memory marks its keys as volatile (<see cref="VolatileStore"/>), except for its promise and its past, which must outlive the process.
 /// </remarks>
 internal sealed class GroupKeys

@@ -9,7 +9,7 @@ internal static class StoredBytes
         name,
         lines,
         "These bytes are on the disks and in the backups of users. Give the new layout a new format number and a migration, "
-        + "or read both layouts: see 'Stored records' in docs/internals/storage.md.");
+        + "or read both layouts: see 'Stored records' in src/Actors/Storage/README.md.");
 
     public static string Pair(string name, KeyValuePair<byte[], byte[]> pair) => $"{name}: {Text(pair.Key)} = {Text(pair.Value)}";
 

@@ -31,16 +31,30 @@ internal sealed class BackupEndpoints(IClusterAdmin admin, NodeInfo self, IHostA
             r => Of(r).StatusAsync(r.Context)) { Answer = Json<BackupState>() },
         new("GET", Runs, Right.Operate, "listRuns", "Lists the recent runs of this node.",
             r => Of(r).ListRunsAsync(r.Context)) { Answer = Json<RunList>() },
-        new("POST", Runs, Right.Operate, "startRun", "Starts a backup, a restore or a check.",
+        new("POST", Runs, Right.Operate, "startRun",
+            "Starts a backup, a restore or a check. The kind is backup, restore or check. The first two need a scope: all, or keyspace, "
+            + "group or journal with a name. Most other members are the options of 'actors backup' and 'actors restore'. An attended run "
+            + "is cancelled when nobody has polled it for 10 s. The node opens only its actors.backup.to. With lent, the client reads and "
+            + "writes the files instead: see takeFileRequest.",
             r => Of(r).StartAsync(r)) { Body = Json<NewRun>(), Answers = [(202, Json<RunDocument>())] },
-        new("GET", Run, Right.Operate, "getRun", "Reports the progress or the result of a run.",
+        new("GET", Run, Right.Operate, "getRun",
+            "Reports the progress or the result of a run. Its state is running, done, failed or cancelled. A check that finds damage is "
+            + "done, and says so in damage. Only the node that has started the run knows it, until it restarts.",
             r => Of(r).PollAsync(r.Context))
         { Parameters = [ApiParameter.Number("wait-ms")], Answer = Json<RunDocument>(), IsRoutine = true },
-        new("DELETE", Run, Right.Operate, "cancelRun", "Cancels a run.",
+        new("DELETE", Run, Right.Operate, "cancelRun",
+            "Cancels a run. Groups that a restore has closed stay closed until the same restore is run again.",
             r => Of(r).CancelAsync(r)) { Answer = Json<RunDocument>() },
-        new("POST", Run + "/requests", Right.Operate, "takeFileRequest", "Takes the next request to a lent target.",
+        new("POST", Run + "/requests", Right.Operate, "takeFileRequest",
+            "Takes the next request to a lent target. The header Actors-File-Request is NUMBER VERB MAX-BYTES /PATH, and the verb is "
+            + "list, read, write or delete. For write, the body is the file. After a second without a request, the answer is 204. Several "
+            + "requests may be open at once. A broken poll cancels the run.",
             r => Of(r).SendRequestAsync(r.Context)) { Answers = [(200, Bytes), (204, null)], IsRoutine = true },
-        new("PUT", Run + "/requests/{request}", Right.Operate, "answerFileRequest", "Answers a request to a lent target.",
+        new("PUT", Run + "/requests/{request}", Right.Operate, "answerFileRequest",
+            "Answers a request to a lent target. It needs a Content-Length. The body is the file for read, and one name on each line "
+            + "for list. If the request had the header Actors-File-Sizes, a tab and the size may follow each name, and then a tab and the "
+            + "word unreadable. A backup reuses no chunk without a size. Send result=missing for a missing file, or result=failed with "
+            + "the reason as the body. With Actors-File-Transient: true, the node asks again after a failure.",
             r => Of(r).Find(r.Context).Lent?.TakeAnswerAsync(r.Context) ?? NothingAsync(r.Context))
         { Parameters = ["result"], Body = Bytes, IsRoutine = true },
     ];

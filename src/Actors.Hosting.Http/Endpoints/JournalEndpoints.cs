@@ -21,13 +21,19 @@ internal static class JournalEndpoints
 
     public static ApiRoute[] Routes() =>
     [
-        new("GET", "/v1/journals", Right.Read, "listJournals", "Lists the journals of persistent actors.", ListAsync)
+        new("GET", "/v1/journals", Right.Read, "listJournals",
+            "Lists the journals of persistent actors. The name of a journal is that of its first group.", ListAsync)
         { Answer = Json<JournalList>() },
-        new("GET", Journal + "/ids", Right.Read, "listPersistenceIds", "Reads a page of persistence ids.", IdsAsync)
+        new("GET", Journal + "/ids", Right.Read, "listPersistenceIds",
+            "Reads a page of persistence ids. Send continueWith as after, until it is null.", IdsAsync)
         { Parameters = ["prefix", "after", Number("limit"), new("skipped", "boolean")], Answer = Json<IdList>() },
-        new("GET", Journal + "/events", Right.Read, "listEvents", "Reads a page of the events of a persistence id.",
+        new("GET", Journal + "/events", Right.Read, "listEvents",
+            "Reads a page of the events of a persistence id. Send continueWith as from, until it is null. A page may be empty. A record "
+            + "has payload if that is JSON, else payloadText or payloadBase64, and none of them above 256 KiB. With payloads=text, JSON "
+            + "comes as text too, for parsers that round large numbers. A damaged record has null as its serializer.",
             r => RecordsAsync(r, RecordKind.Event)) { Parameters = OfPage, Answer = Json<EventList>() },
-        new("GET", Journal + "/snapshots", Right.Read, "listSnapshots", "Reads a page of the snapshots of a persistence id.",
+        new("GET", Journal + "/snapshots", Right.Read, "listSnapshots",
+            "Reads a page of the snapshots of a persistence id. Pages and records are as in listEvents.",
             r => RecordsAsync(r, RecordKind.Snapshot)) { Parameters = OfPage, Answer = Json<SnapshotList>() },
         new("GET", Journal + "/events/{number}/payload", Right.Read, "getEventPayload", "Sends the payload of an event.",
             r => PayloadAsync(r, RecordKind.Event)) { Parameters = [Required("id")], Answer = Bytes },

@@ -34,8 +34,12 @@ internal static class NodesEndpoints
 
     public static ApiRoute[] Routes() =>
     [
-        new("GET", "/v1/nodes", Right.Read, "listNodes", "Lists the nodes.", Checked(ListAsync)) { Answer = Json<NodesDocument>() },
-        new("POST", "/v1/decommissions", Right.Operate, "decommission", "Begins to move all copies away from nodes for good.",
+        new("GET", "/v1/nodes", Right.Read, "listNodes",
+            "Lists the nodes. A state is joining, active, draining or removed. The condition says what the cluster waits for.",
+            Checked(ListAsync)) { Answer = Json<NodesDocument>() },
+        new("POST", "/v1/decommissions", Right.Operate, "decommission",
+            "Begins to move all copies away from nodes for good. The request may be repeated. With dead, the machines are gone, and "
+            + "their data folders can never come back.",
             Checked(BeginAsync)) { Body = Json<NewDecommission>() },
         new("GET", Decommission, Right.Read, "getDecommission", "Says whether the machine may be turned off.",
             Checked(ShowAsync)) { Answer = Json<DecommissionDocument>() },

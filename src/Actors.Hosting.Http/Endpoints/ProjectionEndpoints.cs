@@ -46,9 +46,12 @@ internal static class ProjectionEndpoints
 
     public static ApiRoute[] Routes() =>
     [
-        new("GET", "/v1/projections", Right.Read, "listProjections", "Lists the projections, with their lag and errors.", ListAsync)
+        new("GET", "/v1/projections", Right.Read, "listProjections",
+            "Lists the projections, with their lag and errors. The state of a slice is waiting, running, retrying, stopped, paused or "
+            + "clearing.", ListAsync)
         { Answer = Json<ProjectionList>() },
-        new("POST", One + "/pause", Right.Operate, "pauseProjection", "Lets a projection wait.",
+        new("POST", One + "/pause", Right.Operate, "pauseProjection",
+            "Lets a projection wait. Like resume, rebuild and skip, it answers when the nodes follow the order, or after 5 s.",
             r => OrderAsync(r, ProjectionOrder.Pause)) { Answer = Json<ProjectionEntry>() },
         new("POST", One + "/resume", Right.Operate, "resumeProjection", "Lets a paused or stopped projection continue.",
             r => OrderAsync(r, ProjectionOrder.Resume)) { Answer = Json<ProjectionEntry>() },

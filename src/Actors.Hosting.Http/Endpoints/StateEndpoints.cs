@@ -18,7 +18,8 @@ internal static class StateEndpoints
 
     public static ApiRoute[] Routes(string group, string keyspace) =>
     [
-        new("GET", keyspace + "/shard-keys", Right.Operate, "listShardKeys", "Lists the shard keys that have data.", ListKeysAsync)
+        new("GET", keyspace + "/shard-keys", Right.Operate, "listShardKeys",
+            "Lists the shard keys that have data. Send continueWith as from, until it is null.", ListKeysAsync)
         { Parameters = OfPage, Answer = Json<ShardKeyList>() },
         .. Lists(group, "", OfPage),
         .. Lists(keyspace, "InKeyspace", [Required("key"), .. OfPage]),
@@ -31,11 +32,16 @@ internal static class StateEndpoints
         ApiParameter[] ofItems = [Required("kind"), Required("name"), .. parameters];
         return
         [
-            new("GET", path + "/state", Right.Operate, "listCollections" + suffix, "Lists the collections of a typed state machine.",
+            new("GET", path + "/state", Right.Operate, "listCollections" + suffix,
+                "Lists the collections of a typed state machine. The count is the number of items, or the value of a counter. Send "
+                + "continueWith as from, until it is null.",
                 r => ListCollectionsAsync(r, QueryOf(r, parameters))) { Parameters = parameters, Answer = Json<CollectionList>() },
-            new("GET", path + "/state/items", Right.Operate, "listItems" + suffix, "Lists the items of one collection.",
+            new("GET", path + "/state/items", Right.Operate, "listItems" + suffix,
+                "Lists the items of one collection. Its kind is dictionary, list or set. A key or value is cut after 256 KiB. Send "
+                + "continueWith as from, until it is null.",
                 r => ListItemsAsync(r, QueryOf(r, ofItems))) { Parameters = ofItems, Answer = Json<ItemList>() },
-            new("GET", path + "/state/waiting", Right.Operate, "listWaiting" + suffix, "Lists the waiting messages and the timers.",
+            new("GET", path + "/state/waiting", Right.Operate, "listWaiting" + suffix,
+                "Lists the waiting messages and the timers. Send continueWith as from, until it is null.",
                 r => ListWaitingAsync(r, QueryOf(r, parameters))) { Parameters = parameters, Answer = Json<WaitingList>() },
         ];
     }

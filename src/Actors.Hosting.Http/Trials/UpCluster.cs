@@ -32,7 +32,9 @@ internal sealed class UpCluster(NodeInfo self, FaultSwitch? faults) : IApiFeatur
 
     public IEnumerable<ApiRoute> Routes =>
     [
-        new("POST", "/v1/up/nodes/{node}", Right.Operate, "tryOutNode", "Kills, starts, pauses, cuts off or slows a node of 'actors up'.",
+        new("POST", "/v1/up/nodes/{node}", Right.Operate, "tryOutNode",
+            "Kills, starts, pauses, cuts off or slows a node of 'actors up'. The parameter do is kill, start, pause, resume, cut, mend, "
+            + "slow or fast.",
             request => PostAsync(request.Context)) { Parameters = [ApiParameter.Required("do")] },
         new("PUT", "/v1/up/writer", Right.Operate, "startWriter", "Starts the writer of 'actors up'.",
             request => StartWriterAsync(request.Context)) { Parameters = ["group", "keyspace"] },

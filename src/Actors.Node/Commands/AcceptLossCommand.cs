@@ -20,10 +20,14 @@ internal static class AcceptLossCommand
             Description = "The replica from which the group continues, instead of the most up-to-date one. Needed for two histories",
             HelpName = "NODE",
         };
-        var all = new Option<bool>("--all") { Description = "Takes all stuck groups, the system groups first" };
+        var all = new Option<bool>("--all")
+        {
+            Description = "Takes all stuck groups, the system groups first. The exit code is 1 while a group still waits",
+        };
         var save = new Option<string>("--save")
         {
-            Description = "First saves the state from which the group would continue, in a new backup file",
+            Description = "First saves the state from which the group would continue, in a new backup file. Needs no quorum. Not for "
+                + "system groups",
             HelpName = "FILE",
         };
         var description = "Restarts a group that has lost its quorum for good, from the most up-to-date replica that can be reached. Says first what will be lost, and asks";

@@ -15,7 +15,9 @@ internal static class BacklogCommand
         var command = ClientCommand.Create(
             terminal, "backlog", "Prints the oldest messages, timers and effects that wait", [limit],
             context => PrintAsync(context, context.Parsed.GetValue(limit)!.Value), hasKeyspace: true);
-        command.Add(Change(terminal, "run", "Lets paused or parked items run, or tries failed effects again", Id()));
+        command.Add(Change(terminal, "run",
+            "Lets paused or parked items run, or tries failed effects again. With --id, an effect begins again even while its call runs",
+            Id()));
         command.Add(Change(terminal, "drop", "Gives up a list, one item, or the messages for one target. No sender is told", Id(), To()));
         command.Add(Change(terminal, "return", "Returns the messages for one target. A target that exists may have applied some", To()));
         return command;

@@ -20,7 +20,9 @@ internal static class BackupsCommand
     {
         var (target, json) = (new TargetOptions(), new Option<bool>("--json") { Description = "Prints the JSON document of /v1/backups" });
         Symbol[] symbols = [TargetArgument(), target.KeyFile, target.Endpoint, json];
-        return ClientCommand.Create(terminal, "list", "Lists the backups of all clusters, oldest first", symbols, async context =>
+        return ClientCommand.Create(terminal, "list",
+            "Lists the backups of all clusters, oldest first. Reads only the manifests. With TARGET, it needs no cluster",
+            symbols, async context =>
         {
             using var local = target.Open(context.Parsed, Target);
             var list = local is null
@@ -38,7 +40,8 @@ internal static class BackupsCommand
         var target = new TargetOptions();
         var backup = new Option<string?>("--backup") { Description = "Checks only this backup and its increments", HelpName = "ID" };
         Symbol[] symbols = [TargetArgument(), backup, target.KeyFile, target.Endpoint];
-        return ClientCommand.Create(terminal, "check", "Reads every chunk, and fails if a backup is damaged", symbols, async context =>
+        return ClientCommand.Create(terminal, "check",
+            "Reads every chunk, and fails if a backup is damaged. With TARGET, it needs no cluster", symbols, async context =>
         {
             using var local = target.Open(context.Parsed, Target);
             var (id, progress) = (context.Parsed.GetValue(backup), new LatestProgress());

@@ -33,7 +33,10 @@ internal static class EdgeCommand
                 given.AddError($"--origin '{given.GetValueOrDefault<string>()}' is not the URL of a server: write such as http://127.0.0.1:9000.");
         });
         var port = NumberOption.Create<int>(
-            "--http-port", $"The port for clients [default: {EdgeSettings.DefaultPort}]; the one after it is for purges and metrics", otherwise: null, min: 1, max: 65_534, helpName: "PORT");
+            "--http-port",
+            $"The port for clients [default: {EdgeSettings.DefaultPort}]. The next port, on loopback only, has GET /metrics, "
+            + "and POST /purge with a target on each line",
+            otherwise: null, min: 1, max: 65_534, helpName: "PORT");
         var disk = new Option<string>("--disk") { Description = "A folder for up to 10 GiB of responses, which are there again after a restart; without it they are in memory only", HelpName = "DIR" };
         var config = new Option<string>("--config") { Description = "A HOCON file with more settings, such as config/edge.conf; the other options go first", HelpName = "FILE" };
         var preset = DistributionCommand.PresetOption();

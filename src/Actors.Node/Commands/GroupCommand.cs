@@ -54,7 +54,11 @@ internal static class GroupCommand
             new("--authority") { Description = "self or directory", HelpName = "AUTHORITY" },
             new("--reads") { Description = "barrier, lease or any", HelpName = "GUARD" },
         ];
-        return ClientCommand.Create(terminal, "change", "Changes the protocol of a group while clients write. Other settings stay, unless the given ones need other values", [name, .. options], async context =>
+        return ClientCommand.Create(terminal, "change",
+            "Changes the protocol of a group while clients write. Other settings stay, unless the given ones need other values. A chain "
+            + "gets authority = directory, which needs commit = all. Primary-backup after a chain gets authority = self. The setting "
+            + "reads becomes barrier if its value no longer fits. The leader stays on its node",
+            [name, .. options], async context =>
         {
             var given = string.Join('&', from option in options let value = context.Parsed.GetValue(option) where value is not null select $"{option.Name[2..]}={Uri.EscapeDataString(value)}");
             if (given.Length == 0)

@@ -90,7 +90,8 @@ internal static class JournalCommand
 
     private static Command Verify(Terminal terminal)
     {
-        const string Description = "Compares a journal with the SQL database that it imports, and prints the first difference";
+        const string Description = "Compares a journal with the SQL database that it imports, and prints the first difference. The exit "
+            + "code is 1 if there is one";
         return OfJournal(terminal, "verify", Description, [], async (context, path) =>
         {
             var result = (await context.Client.RequireAsync(HttpMethod.Post, $"{path}/verify")).As<ImportVerification>();

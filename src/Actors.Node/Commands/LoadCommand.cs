@@ -17,7 +17,9 @@ internal static class LoadCommand
         var retryFor = NumberOption.Create("--retry-for", "How long to try one line before the load stops, in seconds", otherwise: 30.0, min: 0.0, max: 3600.0, helpName: "SECONDS");
         var encoding = new Option<string>("--encoding") { Description = $"The encoding of a file without a byte-order mark, such as windows-1252; {TextLines.Bytes} loads the bytes unchanged", HelpName = "NAME", DefaultValueFactory = _ => "utf-8" };
         var escaped = new Option<bool>("--escaped") { Description = "The lines are output of 'scan --keys', with its escapes: \\n for a line feed, \\u001b for ESC, base64:... for bytes" };
-        var description = "Writes each line of a file as a key, with its line number as the value";
+        var description = "Writes each line of a file as a key, with its line number as the value. Repeats a line until it is "
+            + "acknowledged. Equal lines are written in order, but an attempt without an answer may be applied later. The exit code is 1 "
+            + "if a line was refused";
         return ClientCommand.Create(terminal, "load", description, [file, parallel, retryFor, encoding, escaped], async context =>
         {
             var (path, name) = (context.Parsed.GetValue(file)!, context.Parsed.GetValue(encoding)!);

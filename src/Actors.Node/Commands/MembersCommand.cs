@@ -11,7 +11,10 @@ namespace Actors.Node.Commands;
 internal static class MembersCommand
 {
     public static Command Join(Terminal terminal) => Create(
-        terminal, "join", "Adds a node to the group. It catches up while the group continues to work, then becomes a member", HttpMethod.Put, async (context, node) =>
+        terminal, "join",
+        "Adds a node to the group. It catches up while the group continues to work, then becomes a member. In a cluster with keyspaces "
+        + "and no default group, it is the same as 'balance use'",
+        HttpMethod.Put, async (context, node) =>
         {
             for (var clock = Stopwatch.StartNew(); !IsMember(await context.Client.StatusAsync(context.Group), context.Group, node); await Task.Delay(100))
             {
@@ -23,7 +26,9 @@ internal static class MembersCommand
         });
 
     public static Command Remove(Terminal terminal) => Create(
-        terminal, "remove", "Removes a node from the group until it joins again. Its other groups stay", HttpMethod.Delete,
+        terminal, "remove",
+        "Removes a node from the group until it joins again. Its other groups stay. In a cluster with keyspaces and no default group, "
+        + "it is the same as 'balance drain'", HttpMethod.Delete,
         (_, node) => Task.FromResult($"{node} does not belong to the group any more"));
 
     private static Command Create(Terminal terminal, string name, string description, HttpMethod method, Func<ClientContext, string, Task<string>> finish)

@@ -67,7 +67,8 @@ internal static class NodesCommand
     {
         var names = new Argument<string[]>("NAME") { Description = "The nodes", Arity = ArgumentArity.OneOrMore };
         var dead = new Option<bool>("--dead") { Description = "The machines are gone. Their data folders can never come back" };
-        const string Description = "Moves all copies away from nodes for good, and says when their machines may be turned off";
+        const string Description = "Moves all copies away from nodes for good, and says when their machines may be turned off. The cluster "
+            + "continues if you interrupt the command, and you may repeat it";
         return ClientCommand.Create(terminal, "decommission", Description, [names, dead], async context =>
         {
             var wanted = new NewDecommission([.. context.Parsed.GetValue(names)!.Distinct()], context.Parsed.GetValue(dead));

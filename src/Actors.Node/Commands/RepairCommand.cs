@@ -16,7 +16,12 @@ internal static class RepairCommand
     public static Command Create(Terminal terminal)
     {
         var node = new Argument<string?>("NODE") { Description = "The name of a node of 'actors up', such as n2", Arity = ArgumentArity.ZeroOrOne };
-        var config = new Option<string?>("--config") { Description = "Instead of NODE: the HOCON file of a stopped node on this machine", HelpName = "FILE" };
+        var config = new Option<string?>("--config")
+        {
+            Description = "Instead of NODE: the HOCON file of a stopped node on this machine. If its data-directory is relative, run the "
+                + "command in the folder where the node was started",
+            HelpName = "FILE",
+        };
         var data = new Option<string?>("--data")
         {
             Description = "Instead of NODE: the data folder of a stopped node on this machine",

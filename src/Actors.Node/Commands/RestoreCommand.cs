@@ -24,7 +24,12 @@ internal static class RestoreCommand
             HelpName = "TIME",
         };
         var cluster = new Option<string?>("--cluster") { Description = "The name or id of the cluster that was saved", HelpName = "NAME" };
-        var name = new Option<string?>("--as") { Description = "Another name for the keyspace, group or journal", HelpName = "NAME" };
+        var name = new Option<string?>("--as")
+        {
+            Description = "Another name for the keyspace, group or journal. The copy runs the state machine of the original, with the "
+                + "default limits. Read a journal's copy with 'actors journal --journal NAME'",
+            HelpName = "NAME",
+        };
         var replace = new Option<bool>("--replace")
         {
             Description = "Deletes all keys that the keyspace has now; needs --keyspace, and --backup or --time",
@@ -34,7 +39,7 @@ internal static class RestoreCommand
         var map = new Option<string[]>("--map") { Description = "With --all: renames a group or keyspace", HelpName = "OLD=NEW" };
         var options = new RunOptions("restore", "--from", backup, time, cluster, name, replace, skip, map);
         var description = "Loads a backup into groups and keyspaces without keys. They serve no requests until the restore is complete. "
-            + "If it was interrupted, run it again";
+            + "If it was interrupted, run it again. Without FILE, the default of --timeout is 15";
         return ClientCommand.Create(terminal, "restore", description, [files, .. options.All], async context =>
         {
             var parsed = context.Parsed;

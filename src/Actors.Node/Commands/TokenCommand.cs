@@ -22,7 +22,11 @@ internal static class TokenCommand
         var right = new Option<string>("--right") { Description = "What it may do. Each right includes those before it", Required = true };
         right.AcceptOnlyFromAmong("read", "write", "operate");
         var groups = new Option<string[]>("--group") { Description = "Only this group. May be repeated", HelpName = "NAME" };
-        var keyspaces = new Option<string[]>("--keyspace") { Description = "Only this keyspace. May be repeated", HelpName = "NAME" };
+        var keyspaces = new Option<string[]>("--keyspace")
+        {
+            Description = "Only this keyspace and its shards, which a command must name in full, such as orders.s1. May be repeated",
+            HelpName = "NAME",
+        };
         var command = new Command("new", "Prints a new token, and adds its hash to the file") { file, name, right, groups, keyspaces };
         command.SetAction(async parsed =>
         {

@@ -63,28 +63,55 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
 
     public static IEnumerable<ApiRoute> Routes =>
     [
-        Read("/v1/edges", "listEdges", "Reports the edges.", request => Task.FromResult(NetworkStatus.Of(request.Node))),
-        Read("/v1/edges/log", "getEdgeLog", "Sums up the requests for each behavior.", request => request.LogAsync()),
-        Read("/v1/budgets", "listBudgets", "Reports the budgets of origins, and the traffic to viewers.",
+        Read("/v1/edges", "listEdges",
+            "Reports the edges. Answers {domain, networks, locations, places, hasProbes, certificates, edges: [{name, region, viewers, "
+            + "state, revision, confirmedAt, load, traffic, roundTrips, near, warnings, publish, weight}]}. The traffic is {requests, "
+            + "hits, bytesToViewers, bytesFromOrigins}. The figures are about a second old, and need no control group.",
+            request => Task.FromResult(NetworkStatus.Of(request.Node))),
+        Read("/v1/edges/log", "getEdgeLog",
+            "Sums up the requests for each behavior. Each item of paths has proposedSeconds for its min-time, and the personalHeader "
+            + "that has last prevented a copy.",
+            request => request.LogAsync()),
+        Read("/v1/budgets", "listBudgets",
+            "Reports the budgets of origins, and the traffic to viewers. Answers {budgets: [{origin, day, budget, granted, sent}], "
+            + "traffic: [{distribution, today, thisMonth, lastMonth, alarm}]}, in bytes.",
             request => request.BudgetsAsync()),
-        Read("/v1/distributions", "listDistributions", "Lists the distributions.", async request =>
+        Read("/v1/distributions", "listDistributions",
+            "Lists the distributions. Answers {distributions}, with items as in getDistribution.", async request =>
             new DistributionList([.. (await request.Control.NewsAsync(0)).Changes.Select(request.EntryOf).OfType<DistributionEntry>()])),
-        Read("/v1/distributions/{id}", "getDistribution", "Describes a distribution.", request => request.DescribeAsync()),
-        Read("/v1/signing-keys", "listSigningKeys", "Lists the signing keys.", async request =>
+        Read("/v1/distributions/{id}", "getDistribution",
+            "Describes a distribution. The id may be one of its host names. Answers {id, host, revision, settings, staged, firstEdges, "
+            + "stopped, certificates: [{host, state, expires, nextOrder, error}]}. The settings of a running roll-out are in staged, and "
+            + "stopped says why the last one ended early.",
+            request => request.DescribeAsync()),
+        Read("/v1/signing-keys", "listSigningKeys",
+            "Lists the signing keys. Answers {keys: [{id, group, publicKey}]}. A withdrawn key has no publicKey, and a restored one has "
+            + "unconfirmed instead.", async request =>
             new KeyList([.. (await request.Control.NewsAsync(0)).Changes.Select(change => change.Key).OfType<SigningKey>()])),
         Change("POST", "/v1/edges/begin-empty", "beginEmptyNetwork", "Drops all sites, after the control group has lost its settings.",
             async request => new Change(await request.Control.BeginEmptyAsync())),
-        Change("POST", "/v1/distributions", "createDistribution", "Creates a distribution.", request => request.CreateAsync())
+        Change("POST", "/v1/distributions", "createDistribution",
+            "Creates a distribution. The body has its settings as JSON or HOCON. With an Idempotency-Key, a repetition creates no "
+            + "second one. Each change of the CDN answers {revision, distribution, edges, warnings} when it is committed. With "
+            + "wait=edges, the node first asks each edge, and edges is {confirmed, milliseconds, refusals, missing: [{name, holdsFrom, "
+            + "answers}]}.",
+            request => request.CreateAsync())
             with { Body = ApiContent.AnyJson, Answers = [(201, ApiContent.AnyJson)] },
-        Change("PUT", "/v1/distributions/{id}", "setDistribution", "Replaces the settings of a distribution.",
+        Change("PUT", "/v1/distributions/{id}", "setDistribution",
+            "Replaces the settings of a distribution. They roll out in stages, or at once with roll-out=now.",
             request => request.SetAsync(), "roll-out") with { Body = ApiContent.AnyJson },
-        Change("PATCH", "/v1/distributions/{id}", "changeDistribution", "Changes single settings of a distribution.",
+        Change("PATCH", "/v1/distributions/{id}", "changeDistribution",
+            "Changes single settings of a distribution. A null removes a setting. With path, it changes the behavior for that pattern.",
             request => request.SetAsync(), "roll-out", "path") with { Body = ApiContent.AnyJson },
         Change("DELETE", "/v1/distributions/{id}", "deleteDistribution", "Deletes a distribution.",
             request => request.Once.DeleteAsync(request.Id)),
-        Change("POST", "/v1/distributions/{id}/invalidations", "invalidate", "Invalidates the targets in the lines of the body.",
+        Change("POST", "/v1/distributions/{id}/invalidations", "invalidate",
+            "Invalidates the targets in the lines of the body. With wait=edges, the member edges.missing of the answer names the edges "
+            + "that have not confirmed it.",
             request => request.InvalidateAsync()) with { Right = Right.Write, Body = ApiContent.Text },
-        Change("PUT", "/v1/signing-keys/{id}", "addSigningKey", "Adds a public key.", request => request.AddKeyAsync(), "group")
+        Change("PUT", "/v1/signing-keys/{id}", "addSigningKey",
+            "Adds a public key. The body is the key as PEM.",
+            request => request.AddKeyAsync(), "group")
             with { Body = ApiContent.Text },
         Change("POST", "/v1/signing-keys/{id}/confirmation", "confirmSigningKey", "Makes a key of a restored backup valid again.",
             request => request.Control.ConfirmKeyAsync(request.Id)),

@@ -92,6 +92,7 @@ public readonly record struct Dissemination(DisseminationKind Kind, int Degree =
     public static Dissemination Eager => new(DisseminationKind.Eager);
 
     /// <summary>For thousands of members: each member talks to five neighbors. Messages travel down trees, and gossip repairs the trees.</summary>
+    /// <remarks>A sender is overloaded while its buffer is full of messages that are younger than ten digest intervals.</remarks>
     public static Dissemination Plumtree => new(DisseminationKind.Plumtree);
 
     /// <summary>The message travels down a tree with the sender at its root. An inner node has <paramref name="children"/> children, at least 1.</summary>

@@ -40,11 +40,16 @@ public interface IBroadcastGroup
     Task<BroadcastView> MembersAsync();
 
     /// <summary>Adds a node to the group, or replaces a member's earlier incarnation after a restart. Only for a group with <see cref="BroadcastSettings.MayJoin"/>.</summary>
+    /// <remarks>A new node joins only when the view is complete: when each member has all messages that any member had when the view began.</remarks>
     /// <returns>Empty when the node is a member now. Otherwise one line that says why not.</returns>
     [EditorBrowsable(EditorBrowsableState.Never)]
     Task<string> JoinAsync(NodeId node);
 
     /// <summary>Removes a member from the group: this node or another one, running or not.</summary>
+    /// <remarks>
+    /// Until the view is complete again, only as many members may go as may crash, or they could take the last copy of a message along.
+    /// A removed member that has not heard of its removal delivers its own later messages alone, unless the group is uniform.
+    /// </remarks>
     /// <returns>Empty when the node is no longer a member. Otherwise one line that says why not.</returns>
     [EditorBrowsable(EditorBrowsableState.Never)]
     Task<string> RemoveAsync(NodeId node);

@@ -49,6 +49,7 @@ public sealed class ReliableDelivery
     }
 
     /// <summary>Starts the actor that sends to a receiver. Tell it a message, or a <see cref="Send"/> to learn the result.</summary>
+    /// <remarks>Of two senders with one name, the later one wins, and the earlier one is told so.</remarks>
     /// <param name="origin">The name of the sender, unique among all senders to that receiver. With a store, also the name of its outbox.</param>
     /// <param name="receiver">The receiver's path, such as <c>akka.tcp://shop@10.0.0.2:4051/user/orders</c> or <c>akka://shop/user/orders</c>. The receiver may
     /// start later.</param>

@@ -2,6 +2,7 @@ using System.IO.Enumeration;
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using Actors.HttpCache.Values;
 
 namespace Actors.Edge;
 
@@ -15,6 +16,9 @@ public sealed record AccessPolicy(string Resource, DateTimeOffset Until)
 
     /// <summary>The addresses of the viewers. Null for all.</summary>
     public IPNetwork? Viewers { get; init; }
+
+    /// <summary>A resource with its letters beyond ASCII as a browser sends them.</summary>
+    internal static string AsSent(string resource) => PathForm.Escape(resource);
 
     /// <summary>Null if the bytes are no policy, or if the policy has a condition that this code cannot check.</summary>
     internal static AccessPolicy? TryRead(byte[] json)

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace Actors.Edge.Tests;
 
@@ -60,6 +61,31 @@ public sealed class DeadPathTests
 
         var tries = network.Asked.Select(asked => (asked.Target, IsDirect: asked.Edge == "e4"));
         Assert.Equal([("/direct", true), ("/relayed", true), ("/relayed", false)], tries);
+    }
+
+    [Fact]
+    public void A_read_whose_connection_is_reset_takes_the_detour()
+    {
+        using var network = new TestNetwork("cache = off");
+        network.Origin = (asked, _) =>
+        {
+            if (asked.Edge == "e4")
+                throw new HttpRequestException("", new IOException("", new SocketException((int)SocketError.ConnectionReset)));
+        };
+
+        Assert.Equal("old", network.Get("e4"));
+    }
+
+    [Fact]
+    public void Uploads_with_Expect_take_the_detour_once_the_path_has_failed()
+    {
+        using var network = new TestNetwork("methods = all");
+        Break(network, America, isSilent: false);
+        network.Send("e4", "POST", "/");
+
+        for (var i = 0; i < 5; i++, network.Wait(3))
+            Assert.True(network.Send("e4", "POST", "/", "Expect: 100-continue").IsSuccessStatusCode);
+        Assert.Contains("gets no answer from the origin http://first", network.StatusOf("e4").Warnings);
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class ManyHostsTests : IDisposable
         Assert.Equal(Urls.Length, _network.Asked.Count);
 
         _network.Content = "new";
-        _network.Invalidate(target);
+        _network.Change(control => control.InvalidateAsync("any.shop.test", [target]));
 
         AssertAll("new");
     }

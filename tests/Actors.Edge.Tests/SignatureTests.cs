@@ -42,7 +42,8 @@ public sealed class SignatureTests : IDisposable
     [Theory]
     [InlineData("http://site.test/private/a?size=1", "old")]
     [InlineData("http://old.test/private/a?size=1", "old")]
-    [InlineData("https://old.test/private/a", "old")]
+    [InlineData("https://old.test/private/a[1]", "old")]
+    [InlineData("http://oldest.test/private/a", "old")]
     [InlineData("https://site.test/moved/a", "403")]
     [InlineData("https://old.test/private/other/a", "403")]
     public void A_signed_URL_outlives_redirects_that_keep_its_path(string url, string answer)
@@ -156,11 +157,12 @@ public sealed class SignatureTests : IDisposable
     private string Cookies(AccessPolicy policy) => "Cookie: " + string.Join("; ", _signer.SignCookies(policy).Select(cookie => $"{cookie.Key}={cookie.Value}"));
 
     private void Redirect() => _network.Set("""
-        hosts = [site.test, old.test, old2.test]
+        hosts = [site.test, old.test, old2.test, oldest.test]
         behaviors = [{ path = "/private/*", signed-by = readers, https-only = on }, { path = "/open/*", signed-by = readers }]
         redirects = [
           { host = old.test, path = "/private/other/*", to = "//site.test/private/*" }
           { host = old.test, to = "//site.test/*" }
+          { host = oldest.test, to = "https://old.test/*" }
           { path = "/moved/*", to = "/private/*" }
         ]
         """);

@@ -27,7 +27,8 @@ public sealed class TrafficTests : IDisposable
         _network.Wait(12);
 
         Assert.Equal(5_000, Account.InMonth);
-        Assert.EndsWith("viewers have got more than traffic-alarm = 4.5 kB per month", Assert.Single(Warnings()), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "the viewers of all edges have got more than traffic-alarm = 4.5 kB per month", Assert.Single(Warnings()), StringComparison.Ordinal);
 
         IEnumerable<string> Warnings() => TestNetwork.Edges.SelectMany(edge => _network.StatusOf(edge).Warnings);
     }
@@ -79,6 +80,6 @@ public sealed class TrafficTests : IDisposable
     {
         var refusal = Assert.Throws<ConfigurationException>(() => _network.Set("traffic-alarm = 1 TB"));
 
-        Assert.Contains("traffic-alarm = 1 TB has no period", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("traffic-alarm = 1 TB must be a size above 0 for a day or a month", refusal.Message, StringComparison.Ordinal);
     }
 }

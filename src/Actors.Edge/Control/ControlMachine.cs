@@ -161,7 +161,10 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware, 
     private static Change Find(IStateReader state, string name)
     {
         var host = name.Split(':')[0].ToLowerInvariant();
-        return state.Latest($"distribution {state.Read<string>($"host/{host}") ?? host.Split('.')[0]}") is { Distribution.Current: not null } change
+        var change = state.Latest($"distribution {state.Read<string>($"host/{host}") ?? host.Split('.')[0]}");
+        if (change is null && state.Level >= TrafficLedger.Level && state.Read<string>($"host/*{HostNames.BehindStar(host)}") is { } id)
+            change = state.Latest($"distribution {id}");
+        return change is { Distribution.Current: not null }
             ? change
             : throw new CommandRejectedException($"{Missing}distribution '{name}': 'actors distribution list' names all");
     }

@@ -16,6 +16,9 @@ internal static class Blame
         || (error as HttpRequestException)?.HttpRequestError
             is HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError;
 
+    /// <summary>An open connection was reset, or has timed out.</summary>
+    public static bool IsCut(Exception error) => error.InnerException is IOException { InnerException: SocketException };
+
     /// <summary>The origin has got no byte of the request.</summary>
     /// <remarks>With <c>Expect</c>, .NET sends a request again after a lost connection. So an earlier try may have arrived.</remarks>
     public static bool IsUnsent(Exception error, OutgoingRequest request) => IsUnreached(error) && request.Headers.Expect.Count == 0;
@@ -35,7 +38,7 @@ internal static class Blame
         if (request.Content is null or { Headers.ContentLength: 0 } || kind is HttpRequestError.SecureConnectionError)
             return true;
         var hasHungUp = kind is HttpRequestError.ResponseEnded or HttpRequestError.InvalidResponse
-            || error.InnerException is IOException { InnerException: SocketException } and not ConnectionResetException;
+            || (IsCut(error) && error.InnerException is not ConnectionResetException);
         return hasHungUp && request.Content.Headers.ContentLength <= SmallUpload && elapsed < QuickUpload;
     }
 }

@@ -15,6 +15,8 @@ internal sealed class DeadPaths
     public bool Contains(string origin, TimeSpan now) =>
         _silent.TryGetValue(origin, out var path) && path.Misses >= MissesInRow && now - path.At < path.Pause;
 
+    public bool HasMissed(string origin) => _silent.ContainsKey(origin);
+
     /// <summary>A dead path stays dead while it is tried, so that only one request waits for it.</summary>
     public void Tried(string origin, TimeSpan now)
     {

@@ -27,16 +27,18 @@ internal sealed class Detours(NetworkNode node, Follower follower, Origins origi
         return ways.Concat(untried).FirstOrDefault()?.Address.Region;
     }
 
-    /// <summary>Asks the origin, directly or through a relay. A request takes both ways only if none of it has left on the first.</summary>
+    /// <summary>Asks the origin, directly or through a relay. A write takes both ways only if none of it has left on the first.</summary>
     public async Task<HttpResponseMessage> SendAsync(OutgoingRequest request, Visit visit, CancellationToken cancellation)
     {
         if (origins.AreUnreachable(visit.Route.Behavior.Servers) && RelayFor(request, visit.Route) is { } relay)
             return await neighbours.RelayAsync(request, visit, relay, cancellation);
+        if (request.Headers.Expect.Count > 0 && origins.AreDoubtful(visit.Route.Behavior.Servers))
+            request.Headers.Expect = default;       // see Blame.IsUnsent
         try
         {
             return await origins.SendAsync(request, visit, cancellation);
         }
-        catch (Exception e) when (Blame.IsUnsent(e, request))
+        catch (Exception e) when (Blame.IsUnsent(e, request) || (request.MayRepeat && Blame.IsCut(e)))
         {
             if (RelayFor(request, visit.Route) is not { } next)
                 throw;

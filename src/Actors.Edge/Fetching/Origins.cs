@@ -2,7 +2,6 @@ using Actors.Edge.Serving;
 using Actors.Edge.Settings;
 using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Telemetry;
-using Actors.HttpCache.Values;
 using Actors.Regions;
 using Microsoft.Extensions.Logging;
 
@@ -58,6 +57,9 @@ internal sealed class Origins(
     /// <inheritdoc cref="Peers.EdgeReport.DeadPaths"/>
     public string[] Unreachable() => _dead.All(Now);
 
+    /// <summary>The last request to each of these origins has got no answer.</summary>
+    public bool AreDoubtful(IReadOnlyList<string> origins) => origins.All(_dead.HasMissed);
+
     /// <summary>None of these origins answers this edge at the moment.</summary>
     public bool AreUnreachable(IReadOnlyList<string> origins) => origins.All(origin => _dead.Contains(origin, Now));
 
@@ -65,7 +67,7 @@ internal sealed class Origins(
     public async Task<HttpResponseMessage> SendAsync(OutgoingRequest request, Visit visit, CancellationToken cancellation)
     {
         var behavior = visit.Route.Behavior;
-        var mayRepeat = Invalidation.IsSafe(request.Method.Method) && (request.Content is null || request.Content.Headers.ContentLength == 0);
+        var mayRepeat = request.MayRepeat;
         List<string> left = [.. mayRepeat ? behavior.Servers : ServersForChanges(behavior)];
         var sticky = visit.Viewer.StickyOrigin is { } position ? behavior.Servers.ElementAtOrDefault(position) : null;
         var staysSticky = false;        // one error or late answer must not end the viewer's session
@@ -172,9 +174,9 @@ internal sealed class Origins(
         catch (Exception e)
         {
             Failed(limit.IsCancellationRequested ? $"no answer within {(Now - began).TotalSeconds:0.#} s" : e.GetBaseException().Message);
-            var isSilent = limit.IsCancellationRequested || Blame.IsUnreached(e);
+            var isSilent = limit.IsCancellationRequested || Blame.IsUnreached(e) || (request.MayRepeat && Blame.IsCut(e));
             if (isSilent && e.GetBaseException() is not BudgetSpentException)
-                Missed(origin, Blame.IsUnreached(e) ? ConnectPause : Memory);
+                Missed(origin, limit.IsCancellationRequested ? Memory : ConnectPause);
             if (limit.IsCancellationRequested && !cancellation.IsCancellationRequested)
                 throw new OriginTimeoutException();
             throw;

@@ -32,6 +32,7 @@ internal sealed class MeteredStream(Socket socket, Portion? portion, Action<long
             if (portion is not null)
                 (socket.ReceiveBufferSize, day) = (BufferBytes, await portion.TakeAsync(Advance));
             await socket.ConnectAsync(to.DnsEndPoint, cancellation);
+            KeepAlive(socket);
             return new MeteredStream(socket, portion, count) { _day = day, _paid = Advance };
         }
         catch
@@ -55,6 +56,15 @@ internal sealed class MeteredStream(Socket socket, Portion? portion, Action<long
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
         portion is null ? base.WriteAsync(buffer, cancellationToken) : PayAndWriteAsync(buffer, cancellationToken);
+
+    /// <summary>An idle connection on a dead path ends within 15 s. Else each one would cost a later request its whole timeout.</summary>
+    private static void KeepAlive(Socket socket)
+    {
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 5);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 2);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 5);
+    }
 
     private async ValueTask PayAndWriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken)
     {

@@ -17,7 +17,7 @@ internal sealed class RedirectSources(HttpRequest request, string host, string p
     {
         string[] schemes = request.IsHttps ? [Uri.UriSchemeHttps, Uri.UriSchemeHttp] : [Uri.UriSchemeHttp];
         var sources = schemes.SelectMany(scheme => redirects.Hosts
-            .Where(source => LeadsHere(redirects.Find(source, path), new Uri($"{scheme}://{source}")))
+            .Where(source => LeadsHere(redirects, new Uri($"{scheme}://{source}")))
             .Take(MaxHosts).Select(source => (Scheme: scheme, Host: source)));
         foreach (var (scheme, source) in isUpgraded ? sources.Prepend((Uri.UriSchemeHttp, host)) : sources)
         {
@@ -27,11 +27,15 @@ internal sealed class RedirectSources(HttpRequest request, string host, string p
         }
     }
 
-    private bool LeadsHere(UrlRule? rule, Uri from)
+    private bool LeadsHere(UrlRules redirects, Uri from)
     {
-        if (rule?.LocationOf(path, "") is not { } location || !location.EndsWith(path, StringComparison.Ordinal))
-            return false;
-        return Uri.TryCreate(from, location[..^path.Length] + "/", out var server) && server.PathAndQuery == "/"
-            && server.Host == host && (server.Scheme == request.Scheme || isUpgraded);
+        for (var hops = 0; hops < MaxHosts && redirects.Find(from.Host, path)?.ServerFor(path) is { } server; hops++)
+        {
+            from = new Uri(from, server);
+            if (from.Host == host)
+                return from.Scheme == request.Scheme || isUpgraded;
+        }
+
+        return false;
     }
 }

@@ -113,7 +113,8 @@ internal sealed class TrafficMeter(NetworkNode node, Follower follower)
         SiteWarning[] warnings =
         [
             .. Accounts.Where(each => each.Alarm is { } alarm && each.Account.In(alarm.Period) > alarm.Bytes).Take(MaxWarnings)
-                .Select(each => new SiteWarning(each.Account.Distribution, $"viewers have got more than traffic-alarm = {each.Alarm}")),
+                .Select(each => new SiteWarning(
+                    each.Account.Distribution, $"the viewers of all edges have got more than traffic-alarm = {each.Alarm}")),
         ];
         foreach (var (id, line) in warnings.Except(Warnings))
             node.Log.LogWarning("distribution {Distribution}: {Warning}", id, line);

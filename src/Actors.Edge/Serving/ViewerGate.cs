@@ -171,9 +171,12 @@ internal sealed class ViewerGate
     private OwnAnswer? Redirect()
     {
         var rules = _arrival.Site.Settings.Redirects;
-        return !rules.IsEmpty && rules.Find(_arrival.Viewer.Name, AskedPath) is { } rule
-            ? new(rule.Status ?? (IsRead ? 301 : 308), "This URL has moved.", ("Location", rule.LocationOf(AskedPath, AskedQuery)))
-            : null;
+        if (rules.IsEmpty || rules.Find(_arrival.Viewer.Name, AskedPath) is not { } rule)
+            return null;
+        var location = _signature is not null && rule.ServerFor(AskedPath) is { } server
+            ? server + RawTarget(_request)
+            : rule.LocationOf(AskedPath, AskedQuery);
+        return new(rule.Status ?? (IsRead ? 301 : 308), "This URL has moved.", ("Location", location));
     }
 
     /// <summary>A viewer at the default port may have come through a port mapping, so it goes to the default port again.</summary>

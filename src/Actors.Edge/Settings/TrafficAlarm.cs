@@ -19,9 +19,10 @@ internal sealed record TrafficAlarm(long Bytes, string Period)
         if (!block.IsSet(Key))
             return null;
         var text = block.Text(Key, "");
-        return Array.Find(Periods, period => text.EndsWith($" per {period}", StringComparison.Ordinal)) is { } period
-            ? new TrafficAlarm(block.BytesPer(Key, period), period)
-            : throw block.Fault(Key, $"= {text} has no period: write such as 500 GB per day, or 10 TB per month");
+        var period = Array.Find(Periods, period => text.EndsWith($" per {period}", StringComparison.Ordinal));
+        return period is not null && block.BytesPer(Key, period) is > 0 and var bytes
+            ? new TrafficAlarm(bytes, period)
+            : throw block.Fault(Key, $"= {text} must be a size above 0 for a day or a month, such as 500 GB per day or 10 TB per month");
     }
 
     public override string ToString() => $"{Sizes.Size(Bytes)} per {Period}";

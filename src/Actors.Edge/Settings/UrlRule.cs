@@ -68,6 +68,16 @@ internal sealed partial record UrlRule(string? Host, PathPattern From, PathPatte
         return url.Insert(end, url.AsSpan(0, end).Contains('?') ? $"&{query[1..]}" : query);
     }
 
+    /// <summary>The server to which a redirect leads, such as <c>//shop.test</c>. Null unless it keeps the path as it is.</summary>
+    public string? ServerFor(string path)
+    {
+        var location = LocationOf(path, "");
+        if (!location.EndsWith(path, StringComparison.Ordinal))
+            return null;
+        var server = location[..^path.Length];
+        return server.Split('/') is [_, "", [_, ..]] ? server : null;
+    }
+
     /// <summary>A URL from the origin of a rewritten request, as the viewer must ask for it.</summary>
     /// <param name="site">Such as <c>https://shop.test</c>.</param>
     public string ForViewer(string url, string site)

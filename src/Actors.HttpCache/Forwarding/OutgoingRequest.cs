@@ -1,5 +1,6 @@
 using System.Net;
 using Actors.HttpCache.Fetching;
+using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.HttpCache.Forwarding;
@@ -15,6 +16,9 @@ internal sealed record OutgoingRequest(HttpMethod Method, IHeaderDictionary Head
     public HttpContent? Content { get; init; }
     public Version Version { get; init; } = HttpVersion.Version20;
     public HttpVersionPolicy VersionPolicy { get; init; } = HttpVersionPolicy.RequestVersionOrLower;
+
+    /// <summary>The request changes nothing and has no body, so it may be sent again.</summary>
+    public bool MayRepeat => Invalidation.IsSafe(Method.Method) && (Content is null || Content.Headers.ContentLength == 0);
 
     /// <summary>As gRPC does.</summary>
     public bool NeedsHttp2 => Version.Major == 2 && VersionPolicy is HttpVersionPolicy.RequestVersionExact;

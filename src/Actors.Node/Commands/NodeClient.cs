@@ -29,8 +29,8 @@ internal sealed class NodeClient : IDisposable
         _http = new HttpClient(identity.Handler()) { Timeout = Timeout.InfiniteTimeSpan };
     }
 
-    /// <summary>A client with the same settings for other nodes.</summary>
-    public NodeClient At(params IReadOnlyList<Uri> nodes) => new(nodes, _timeout, _identity);
+    /// <summary>A client with the same settings for one node only.</summary>
+    public NodeClient At(Uri node) => new([node], _timeout, _identity);
 
     /// <summary>A client with the same nodes and another time limit.</summary>
     public NodeClient With(TimeSpan timeout) => new(_nodes, timeout, _identity);

@@ -37,7 +37,7 @@ internal static class SigningCommands
                 var plain = new AccessPolicy(UrlSigner.Split(given).Sent, Time(parsed, until)!.Value);
                 var policy = plain with
                 {
-                    Resource = parsed.GetValue(resource) ?? plain.Resource,
+                    Resource = parsed.GetValue(resource) is { } pattern ? AccessPolicy.AsSent(pattern) : plain.Resource,
                     From = Time(parsed, from!),
                     Viewers = parsed.GetValue(viewers) is { } network ? AccessPolicy.NetworkOf(network) : null,
                 };

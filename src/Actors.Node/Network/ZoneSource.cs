@@ -14,16 +14,25 @@ namespace Actors.Node.Network;
 internal sealed class ZoneSource(NodeClient given, string file, Action<string> warn) : IDisposable
 {
     private const int RoundsBetweenLessons = 30;
+    private const int MaxOthers = 8;
 
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
 
     private readonly HealthProbe _probe = new();
-    private NodeClient _client = given.At(given.Nodes);
+    private readonly Dictionary<Uri, NodeClient> _clients = [];
+    private Uri? _followed;     // null while no node answers
     private Stored _known = null!;
     private string _saved = "";
     private Task<Dictionary<string, string>?>? _lesson;
     private long _round;
-    private bool _isAlone;
+
+    /// <summary>The token goes to no node without TLS if the given ones have it. Loopback counts only on the nodes' machine.</summary>
+    private IEnumerable<Uri> Nodes => given.Nodes.Union(
+        from node in _known.Nodes
+        orderby _known.Status.Edges.Any(edge => edge.Name == node.Key), Random.Shared.Next()
+        let url = Uri.TryCreate(node.Value, UriKind.Absolute, out var parsed) ? parsed : null
+        where url is not null && given.Nodes.Any(own => own.Scheme == url.Scheme && (own.IsLoopback || !url.IsLoopback))
+        select url);
 
     /// <exception cref="CommandException">No node answers, and there is no file.</exception>
     public async Task<NetworkStatus> StartAsync()
@@ -31,13 +40,13 @@ internal sealed class ZoneSource(NodeClient given, string file, Action<string> w
         var stored = Load();
         try
         {
-            var status = await ReadAsync();
-            Know(new Stored(status, stored?.Status.Domain == status.Domain ? stored.Nodes : []));
+            var status = await ReadAsync(given);
+            (_known, _followed) = (new Stored(status, stored?.Status.Domain == status.Domain ? stored.Nodes : []), given.Preferred);
         }
         catch (CommandException e) when (stored is not null && e.ExitCode == ExitCode.Unavailable)
         {
             warn($"starting with the zone in {file}, because {e.Message}");
-            Know(stored);
+            _known = stored;
         }
 
         return _known.Status;
@@ -48,62 +57,58 @@ internal sealed class ZoneSource(NodeClient given, string file, Action<string> w
         // A report on all nodes waits for the silent ones, so no round waits for it.
         if (_lesson is { IsCompleted: true })
         {
-            Know(_known with { Nodes = await _lesson ?? _known.Nodes });
+            _known = _known with { Nodes = await _lesson ?? _known.Nodes };
             _lesson = null;
         }
 
-        try
+        if (await BestViewAsync() is not { } view)
         {
-            (_known, _isAlone) = (_known with { Status = await BestViewAsync() }, false);
-            if (_round++ % RoundsBetweenLessons == 0)
-                _lesson ??= LearnAsync(_client.Preferred);
-            Save();
-            return _known.Status;
-        }
-        catch (CommandException e)
-        {
-            if (!_isAlone)
-                warn($"the answers name those of the last known edges that answer a probe: {e.Message}");
-            (_isAlone, _round) = (true, 0);
+            if (_followed is not null)
+                warn("no node answers, so the answers name those of the last known edges that answer a probe");
+            (_followed, _round) = (null, 0);
             return _known.Status with { Edges = await Task.WhenAll(_known.Status.Edges.Select(ProbeAsync)) };
         }
+
+        (_known, _followed) = (_known with { Status = view.Status }, view.Node);
+        if (_round++ % RoundsBetweenLessons == 0)
+            _lesson ??= LearnAsync(view.Node);
+        Save();
+        return _known.Status;
     }
 
     public void Dispose()
     {
-        _client.Dispose();
+        foreach (var client in _clients.Values)
+            client.Dispose();
         _probe.Dispose();
     }
 
-    private static (int Heard, bool HasProbes) WorthOf(NetworkStatus status) =>
-        (status.Edges.Count(edge => edge.State != NetworkStatus.Silent), status.HasProbes);
+    private static async Task<NetworkStatus> ReadAsync(NodeClient client) =>
+        (await client.RequireAsync(HttpMethod.Get, "/v1/edges")).As<NetworkStatus>();
 
-    /// <summary>A node that is cut off takes the other edges for silent. Then the next node is asked too.</summary>
-    private async Task<NetworkStatus> BestViewAsync()
+    /// <summary>A node that is cut off takes the other edges for silent. Then further nodes are asked too, all at once.</summary>
+    private async Task<View?> BestViewAsync()
     {
-        var status = await ReadAsync();
-        var isDoubtful = 2 * WorthOf(status).Heard <= status.Edges.Count || !status.HasProbes;
-        if (!isDoubtful || _client.Nodes.Count == 1)
-            return status;
-        _client.PreferNext();
-        var other = await ReadAsync();
-        return WorthOf(other).CompareTo(WorthOf(status)) >= 0 ? other : status;
+        var first = _followed is null ? null : await ViewOfAsync(_followed);
+        if (first is { Status.HasProbes: true } && 2 * first.Heard > first.Status.Edges.Count)
+            return first;
+        var others = await Task.WhenAll(Nodes.Where(node => node != _followed).Take(given.Nodes.Count + MaxOthers).Select(ViewOfAsync));
+        return others.Prepend(first).OfType<View>().MaxBy(view => (view.Heard, view.Status.HasProbes));
     }
 
-    /// <summary>A learned address may belong to another network by now.</summary>
-    private async Task<NetworkStatus> ReadAsync()
+    /// <returns>Null without an answer, and for a learned address that belongs to another network by now.</returns>
+    private async Task<View?> ViewOfAsync(Uri node)
     {
+        if (!_clients.TryGetValue(node, out var client))
+            _clients[node] = client = given.At(node);
         try
         {
-            var status = (await _client.RequireAsync(HttpMethod.Get, "/v1/edges")).As<NetworkStatus>();
-            return given.Nodes.Contains(_client.Preferred) || status.Domain == _known.Status.Domain
-                ? status
-                : throw new CommandException(ExitCode.Unavailable, $"{_client.Preferred} has the domain {status.Domain}");
+            var status = await ReadAsync(client);
+            return given.Nodes.Contains(node) || status.Domain == _known.Status.Domain ? new View(node, status) : null;
         }
         catch (CommandException)
         {
-            _client.PreferNext();
-            throw;
+            return null;
         }
     }
 
@@ -121,20 +126,6 @@ internal sealed class ZoneSource(NodeClient given, string file, Action<string> w
         {
             return null;
         }
-    }
-
-    /// <summary>The token goes to no node without TLS if the given ones have it. Loopback counts only on the nodes' machine.</summary>
-    private void Know(Stored known)
-    {
-        _known = known;
-        var learned = known.Nodes.OrderBy(node => known.Status.Edges.Any(edge => edge.Name == node.Key))
-            .Select(node => Uri.TryCreate(node.Value, UriKind.Absolute, out var url) ? url : null).OfType<Uri>()
-            .Where(url => given.Nodes.Any(own => own.Scheme == url.Scheme && (own.IsLoopback || !url.IsLoopback)));
-        Uri[] nodes = [.. given.Nodes.Union(learned)];
-        if (nodes.SequenceEqual(_client.Nodes))
-            return;
-        _client.Dispose();
-        _client = given.At(nodes);
     }
 
     private async Task<EdgeStatus> ProbeAsync(EdgeStatus edge)
@@ -177,6 +168,11 @@ internal sealed class ZoneSource(NodeClient given, string file, Action<string> w
         {
             warn($"a restart needs a node, because {file} cannot be written ({e.Message}): name another place with --zone-file");
         }
+    }
+
+    private sealed record View(Uri Node, NetworkStatus Status)
+    {
+        public int Heard => Status.Edges.Count(edge => edge.State != NetworkStatus.Silent);
     }
 
     /// <param name="Nodes">The base URL of each node, by its name.</param>

@@ -279,7 +279,7 @@ public static class GroupSwarm
         var asking = false;
         for (var tries = 1; ; tries++)
         {
-            simulation.RunUntil(Converged, LivenessLimit);
+            simulation.RunUntil(Converged, LivenessLimit + group.TimeToTransfer(up));
             simulation.RunFor(group.Settings.StateFlushInterval * 2 + TimeSpan.FromSeconds(1));
             if (group.StatesDiffer(up) is not { } difference)
                 return;

@@ -206,6 +206,13 @@ public sealed class SimGroup
         static string Text(KeyValuePair<byte[], byte[]> pair) => pair.Key is null ? "nothing" : $"{Convert.ToHexString(pair.Key)} = {Convert.ToHexString(pair.Value)}";
     }
 
+    /// <summary>How long it takes at the permitted rate to send the largest state to each of these nodes, one after the other.</summary>
+    internal TimeSpan TimeToTransfer(IReadOnlyList<NodeId> nodes)
+    {
+        var bytes = nodes.Select(node => State(_simulation.Node(node)).Sum(row => (long)row.Key.Length + row.Value.Length));
+        return TimeSpan.FromSeconds((double)nodes.Count * bytes.DefaultIfEmpty().Max() / _settings.TransferBytesPerSecond);
+    }
+
     // The states of a lossy group are in memory, so their answers are compared.
     private string? AnswersDiffer(IReadOnlyList<NodeId> nodes)
     {

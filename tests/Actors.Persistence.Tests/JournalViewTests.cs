@@ -173,7 +173,8 @@ public sealed class JournalViewTests
         var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => ClientOf(old).MarkAsync("cart", 1, true, "ops", "why"));
         var reply = await old.SubmitAsync(_applied[_groups.IndexOf("cart")].Commands[^1]);
 
-        Assert.Equal("group 'shard' marks events only from level 2 of the journal on: run this version on all its nodes", refusal.Message);
+        Assert.Equal(
+            $"group 'shard' marks events only from level 2 of the journal on: run {VersionNames.Own} on all its nodes", refusal.Message);
         Assert.Equal((Outcome.Failed, "9 is not a command of this version"), (reply.Outcome, reply.Error));
         Assert.Single((await ClientOf(old).ReadAsync("cart", 1, 1)).Events);
     }

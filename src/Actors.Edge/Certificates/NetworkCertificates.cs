@@ -36,7 +36,7 @@ internal sealed class NetworkCertificates(NetworkNode node) : ICertificateStore
 
     public static async Task<IReadOnlyList<CertificateStatus>> StatusAsync(NetworkNode node, DistributionRecord distribution)
     {
-        const string Waits = "orders begin when all members of the control group have run this version together";
+        var Waits = $"orders begin when all members of the control group have run {VersionNames.Own} together";
         var hosts = distribution.Editions().SelectMany(edition => WantedBy(distribution.Id, edition, node.Settings)).ToList();
         if (hosts.Count == 0)
             return [];

@@ -109,7 +109,7 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
     /// <summary>Ends the wait of a group that has lost its settings. Returns the revision with which the edges drop all sites.</summary>
     public async Task<long> BeginEmptyAsync() => await HasLevelAsync(LostState.Level)
         ? await SubmitAsync<long>(new(ControlOperation.BeginEmpty))
-        : throw GroupOperator.Refused("the control group can begin empty when all its members have run this version together");
+        : throw GroupOperator.Refused($"the control group can begin empty when all its members have run {VersionNames.Own} together");
 
     public Task<Change> FindAsync(string name) => QueryAsync<Change>(new(ControlOperation.Find, name));
 

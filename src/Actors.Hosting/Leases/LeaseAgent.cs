@@ -42,7 +42,8 @@ internal sealed class LeaseAgent(TimeProvider time)
             return present;
         await SubmitAsync(group, LeaseCommand.Release, name, present.Record).ConfigureAwait(false);
         throw new OperationFailedException(
-            Outcome.Unavailable, $"group '{group.Id}' stores the time of a lease once all its nodes run this version, and are up together");
+            Outcome.Unavailable,
+            $"group '{group.Id}' stores the time of a lease once all its nodes run {VersionNames.Own}, and are up together");
     }
 
     /// <summary>Renews the lease for its first length. Null when it no longer has this fencing token.</summary>

@@ -119,7 +119,7 @@ public sealed class ProjectionAdmin
         var name = order.Name;
         var record = await ReadAsync(name, cancellation).ConfigureAwait(false);
         if (order is not ControlRequest.Order && record.Generation == 0)
-            throw GroupOperator.Refused($"projection '{name}' takes this order when all nodes have run this version together");
+            throw GroupOperator.Refused($"projection '{name}' takes this order when all nodes have run {VersionNames.Own} together");
         await _control.SubmitAsync(order, cancellation).ConfigureAwait(false);
         for (var start = _time.GetTimestamp(); ; await Task.Delay(Pause, _time, cancellation).ConfigureAwait(false))
         {

@@ -64,7 +64,7 @@ internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers
         if (gates.Coverage.Trouble is { } unprotected)
             return unprotected;
         if (renewer.Roster is not { } roster)
-            return "failovers are slow until all nodes of the journal run this version, and have been up together";
+            return $"failovers are slow until all nodes of the journal run {VersionNames.Own}, and have been up together";
         if (members.All.Keys.FirstOrDefault(roster.IsBlocked) is { } blocked)
             return $"the thread pool of {NameOf(blocked)} is blocked, so its entities do not answer{WhyStay(blocked)}";
         if (roster.BrokenLinks.Where(link => members.All.ContainsKey(link.One)).ToList() is [var (one, other), ..])

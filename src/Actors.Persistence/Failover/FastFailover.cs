@@ -63,7 +63,7 @@ internal sealed class FastFailover : IExtension
         var joinGuard = new JoinGuard(system, joinPolicy, _members, limit => node.ClientOf(journal).StatusAsync(limit));
         _health = new FailoverHealth(_renewer, gates, _members, joinGuard, _log);
         if (!GossipAccelerator.IsPossible || !HeldJoins.IsPossible || !FailoverPlugin.CanRepeat)
-            _log.Warning("failovers take some seconds longer with this version of Akka: update Actors.Persistence");
+            _log.Warning("failovers take some seconds longer with {0}: update Actors.Persistence", VersionNames.OfAkka);
 
         _members.Dropped += OnDropped;
         _members.Published += OnPublished;

@@ -17,7 +17,7 @@ internal sealed class GateCoverage
         get
         {
             if (!_seesActors)
-                return $"actors with their own mailbox {Danger}, because this version of Akka hides them: update Actors.Persistence";
+                return $"actors with their own mailbox {Danger}, because {VersionNames.OfAkka} hides them: update Actors.Persistence";
             var names = Volatile.Read(ref _unprotected);
             return names.IsEmpty
                 ? null

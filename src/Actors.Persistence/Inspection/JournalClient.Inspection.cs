@@ -79,5 +79,5 @@ internal sealed partial class JournalClient
         ?? throw NeedsUpgrade("is read at a node of an earlier version, which cannot list ids and snapshots");
 
     private OperationFailedException NeedsUpgrade(string reason)
-        => new(Outcome.Failed, $"group '{group.Id}' {reason}: run this version on all its nodes");
+        => new(Outcome.Failed, $"group '{group.Id}' {reason}: run {VersionNames.Own} on all its nodes");
 }

@@ -116,7 +116,7 @@ public sealed class RequestMemory
         {
             var reader = new ByteReader(snapshot);
             if (reader.Byte() != Format)
-                throw new MalformedException($"its format is {snapshot[0]}, and this version reads {Format}");
+                throw new MalformedException($"its format is {snapshot[0]}, and {VersionNames.Own} reads {Format}");
             var newestForgotten = reader.Int64();
             var replies = ByteReader.Array(ref reader, IdBytes, ReadReply);
             _forgotten = ForgottenTimes.Read(ref reader, newestForgotten);

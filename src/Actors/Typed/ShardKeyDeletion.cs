@@ -66,7 +66,7 @@ public sealed record ShardKeyDeletion(long Messages, long Effects, long Channels
 
     private static OperationFailedException FailureOf(IReplicatedGroup shardKey, GroupReply reply, bool isFirstStep)
     {
-        var why = MachineCall.UnknownCommand.Matches(reply.Error) ? "all nodes must have been up with this version" : reply.Error;
+        var why = MachineCall.UnknownCommand.Matches(reply.Error) ? $"all nodes must have been up with {VersionNames.Own}" : reply.Error;
         if (!isFirstStep)
             return new(Outcome.Unknown, $"keyspace '{shardKey.Id}': the shard key is deleted in part, so repeat the call: {why}");
         var verdict = reply.NotApplied ? "was not deleted" : "may have been deleted";

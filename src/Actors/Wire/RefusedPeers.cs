@@ -60,7 +60,8 @@ internal sealed class RefusedPeers : ILoggingAdapter
         }
         catch (MissingMemberException e)
         {
-            system.Log.Warning("this version of Akka ends the actor system when a TLS handshake with another node fails: {0}", e.Message);
+            system.Log.Warning(
+                "{0} ends the actor system when a TLS handshake with another node fails: {1}", VersionNames.OfAkka, e.Message);
         }
     }
 

@@ -80,7 +80,7 @@ public sealed class FailingProjectionTests(ITestOutputHelper output)
         await RealCluster.UntilAsync("it stops", async () =>
             (await admin.StatusAsync("mails")).Slices[0] is { State: ProjectionState.Stopped, WillRetry: false } slice ? slice : null);
         string[] skip = ["projections", "skip", "mails", "cart-ann", "2"];
-        await nodes[2].CommandAsync(skip).FailsInOneLineAsync(1, "when all nodes have run this version together");
+        await nodes[2].CommandAsync(skip).FailsInOneLineAsync(1, "when all nodes have run Actors ");
         await nodes[2].CommandAsync("verify", "--group", "projections").SucceedsAsync();
 
         foreach (var node in nodes[..2])

@@ -83,7 +83,7 @@ public sealed class ReleasedGrownClusterTests(ITestOutputHelper output) : IDispo
             await RestartAsync(n, NodeBuild.Current);
 
         await RealCluster.UntilAsync("n1 waits for the node that it does not list", async () =>
-            (await Node(1).CommandAsync("nodes")).ToString().Contains("this version runs on n5;", StringComparison.Ordinal) ? "" : null);
+            (await Node(1).CommandAsync("nodes")).ToString().Contains(" runs on n5;", StringComparison.Ordinal) ? "" : null);
         Assert.All(_cluster.Nodes, node => Assert.DoesNotContain("belongs to cluster", node.Log, StringComparison.Ordinal));
         await RestartAsync(5, NodeBuild.Current);
 

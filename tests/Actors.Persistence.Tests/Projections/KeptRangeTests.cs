@@ -92,7 +92,7 @@ public sealed class KeptRangeTests
 
         var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => old.Client.DropKeptEventsAsync("totals"));
 
-        Assert.EndsWith("run this version on all its nodes", refusal.Message, StringComparison.Ordinal);
+        Assert.EndsWith($"run {VersionNames.Own} on all its nodes", refusal.Message, StringComparison.Ordinal);
         Assert.Equal("14 is not a command of this version", (await old.Group.SubmitAsync(new byte[] { 14 })).Error);
     }
 

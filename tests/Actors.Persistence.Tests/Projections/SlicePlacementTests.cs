@@ -92,7 +92,7 @@ public sealed class SlicePlacementTests
             System.Text.RegularExpressions.Regex.Replace(Encoding.UTF8.GetString(_group.State.Last().Value), @"\d{4}-[^""]+", ""));
         var refusal = await Assert.ThrowsAsync<OperationFailedException>(
             () => new ProjectionAdmin(_group, TimeProvider.System).SkipAsync(Name, "a", 3));
-        Assert.Equal("projection 'mails' takes this order when all nodes have run this version together", refusal.Message);
+        Assert.Equal($"projection 'mails' takes this order when all nodes have run {VersionNames.Own} together", refusal.Message);
     }
 
     private Task<ControlReply> StopAsync(Turn turn, Retry? retry) =>

@@ -123,7 +123,7 @@ public sealed class ShardKeyDeletionTests : EffectStory
         Begin(AtLevel(GroupLevel.Backups, Diaries()));
 
         Assert.EndsWith(
-            "the shard key was not deleted: all nodes must have been up with this version",
+            $"the shard key was not deleted: all nodes must have been up with {VersionNames.Own}",
             Assert.Throws<OperationFailedException>(Delete).Message);
     }
 

@@ -254,7 +254,7 @@ public sealed class BackupStoryTests : BackupStory
         Begin(Small with { Parts = parts => parts with { Environment = shipped => shipped with { LevelKnown = level } } });
         Cluster.Write("saved");
 
-        ShouldFail(BackUp(), "group 'stock' needs all its nodes up with this version.*");
+        ShouldFail(BackUp(), $"group 'stock' needs all its nodes up with {VersionNames.Own}.*");
 
         level++;
         Cluster.Members.ToList().ForEach(member => member.Start());

@@ -171,7 +171,7 @@ public sealed class IncrementStoryTests : IncrementStory
         Cluster.Wait(400);
 
         Assert.Null(Assert.Single(Points).Cut);
-        Assert.Equal("group 'stock' needs all its nodes up with this version", Cluster["n1"].Admin.BackupStatus.IncrementFailure);
+        Assert.Equal($"group 'stock' needs all its nodes up with {VersionNames.Own}", Cluster["n1"].Admin.BackupStatus.IncrementFailure);
     }
 
     [Fact, Gate]

@@ -61,7 +61,8 @@ public sealed class RenamedMachineTests : BackupStory
         var files = Save(Release(typeof(Stock)));
         Begin(Release(typeof(HasNewName), GroupLevel.Backups));
 
-        ShouldFail(RestoreFile(Groups[0], files[Groups[0]]), ".*: it fits when all nodes of the group have been up with this version");
+        ShouldFail(
+            RestoreFile(Groups[0], files[Groups[0]]), $".*: it fits when all nodes of the group have been up with {VersionNames.Own}");
     }
 
     [Theory, Gate]

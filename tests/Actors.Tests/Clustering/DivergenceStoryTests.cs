@@ -171,7 +171,7 @@ public sealed class DivergenceStoryTests : BackupStory
         Restart(Cluster["n3"], Release(isChanged: true));
         Cluster.Write("other value");
 
-        Assert.Equal("the keys were not compared: group 'stock' needs all its nodes up with this version", Verify("stock").Remark);
+        Assert.Equal($"the keys were not compared: group 'stock' needs all its nodes up with {VersionNames.Own}", Verify("stock").Remark);
     }
 
     private static SimSettings Release(bool isChanged)

@@ -47,7 +47,7 @@ public sealed class MigrationStoryTests
         cluster.Wait(30);
 
         Assert.DoesNotContain(cluster.Members, node => node.HasNewFormat);
-        Assert.Contains("until this version runs on n5;", cluster["n1"].Local.Condition, StringComparison.Ordinal);
+        Assert.Contains($"until {VersionNames.Own} runs on n5;", cluster["n1"].Local.Condition, StringComparison.Ordinal);
         Upgrade(cluster, "n5");
         cluster.Settle();
         cluster.ShouldRead("kept");

@@ -179,7 +179,7 @@ public sealed class ReplaceStateStoryTests : BackupStory
 
         ShouldFail(Replace("n2", "n2"), "n2 cannot take its own state: .*");
         ShouldFail(Replace("n2", "n9"), "n9 has no replica of group 'stock' in service: .*");
-        ShouldFail(Replace("n2", "n1"), "group 'stock' needs all its nodes up with this version");
+        ShouldFail(Replace("n2", "n1"), $"group 'stock' needs all its nodes up with {VersionNames.Own}");
     }
 
     [Fact]

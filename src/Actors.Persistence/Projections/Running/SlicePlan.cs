@@ -28,7 +28,7 @@ internal sealed class SlicePlan(ProjectionParts parts, ProjectionRecord? record,
         if (offset.Length == 0 && parts.Settings.StartFrom is StartFrom.Now)
         {
             offset = record?.Start
-                ?? throw new OperationFailedException(Outcome.Unavailable, "StartFrom.Now waits until all nodes run this version");
+                ?? throw new OperationFailedException(Outcome.Unavailable, $"StartFrom.Now waits until all nodes run {VersionNames.Own}");
         }
 
         return offset.Length == 0 ? new long[journal.Count] : PlacesOf(offset);

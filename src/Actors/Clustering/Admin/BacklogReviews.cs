@@ -73,7 +73,7 @@ internal sealed class BacklogReviews(ILocalGroups node, LocalRoot? local, string
             var facts = await group.DescribeAsync(looksForKeys: false, cancellation).ConfigureAwait(false);     // waits for the level
             var isNewest = facts.Level >= GroupLevel.EffectHandlers;
             if (needsNewest && !isNewest)
-                throw GroupOperator.Refused($"messages go by their target when all nodes of '{name}' have been up with this version");
+                throw GroupOperator.Refused($"messages go by their target when all nodes of '{name}' have been up with {VersionNames.Own}");
             foreach (var part in InnerLists.PartsOf(list).Where(part => isNewest || part < BacklogList.Effects))
                 yield return (group, part);
         }

@@ -35,7 +35,8 @@ internal sealed class FrozenReplicas(
         if (reply.Outcome is not Outcome.Ok)
             throw new OperationFailedException(Outcome.Unavailable, $"{node} does not give its state ({reply.Error})");
         if (reply.Payload.IsEmpty)
-            throw GroupOperator.Refused($"{node} needs this version to give its state without a quorum: upgrade it, or copy its folder");
+            throw GroupOperator.Refused(
+                $"{node} needs {VersionNames.Own} to give its state without a quorum: upgrade it, or copy its folder");
         _keptAt = self.Time.GetTimestamp();
         return (Encoding.UTF8.GetString(reply.Payload.Span), reply.Index);
     }

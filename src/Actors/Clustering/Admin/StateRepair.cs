@@ -109,7 +109,9 @@ internal sealed class StateRepair(ILocalGroups self, IClusterAdmin admin, GroupI
         var facts = await Operations.DescribeAsync(looksForKeys: false, stop).ConfigureAwait(false);
         if (facts.Restoring is { } restore)
             throw Refused(restore.Line);
-        return facts.Level >= GroupLevel.RunningHashes ? facts : throw Refused($"group '{group}' needs all its nodes up with this version");
+        return facts.Level >= GroupLevel.RunningHashes
+            ? facts
+            : throw Refused($"group '{group}' needs all its nodes up with {VersionNames.Own}");
     }
 
     // The size is an estimate. So the target also watches its disk during the copy.

@@ -41,7 +41,7 @@ internal sealed class Cutter(ILocalGroups self, ClusterMetadata metadata, Backup
     {
         var layout = await ReadLayoutAsync().ConfigureAwait(false);
         if ((await WakeAsync(layout, stop).ConfigureAwait(false)).Old is [var old, ..])
-            throw new OperationFailedException(Outcome.Unavailable, $"group '{old.Name}' needs all its nodes up with this version");
+            throw new OperationFailedException(Outcome.Unavailable, $"group '{old.Name}' needs all its nodes up with {VersionNames.Own}");
     }
 
     public async Task<Cut> CutAsync(CancellationToken stop)

@@ -32,7 +32,7 @@ internal sealed class IncrementRun(
         var order = new CutOrder(new(), [FirstHoldShare * limit, limit], new NoteOrder([.. NeededCuts(previous)]));
         await saver.CutAsync(order, previous.Time, held.Record.LastGoodTime).ConfigureAwait(false);
         if (!saver.Cut.IsNoted)
-            throw Waiting("a group needs all its nodes up with this version");
+            throw Waiting($"a group needs all its nodes up with {VersionNames.Own}");
         if (saver.Cut.Time <= previous.Time)
             await RequestBaseAsync(saver, $"point {previous.Id} is far ahead of the clocks").ConfigureAwait(false);
 

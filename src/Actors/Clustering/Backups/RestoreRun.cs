@@ -198,7 +198,8 @@ internal sealed class RestoreRun(
         await ResumablyAsync(begun).ConfigureAwait(false);
         if (_targets.Find(target => target.LacksPlan) is { } old)
         {
-            _warnings.Add($"not all nodes of '{old.Name}' have been up with this version: numbers of effects may repeat until they have"
+            _warnings.Add($"not all nodes of '{old.Name}' have been up with {VersionNames.Own}: "
+                + "numbers of effects may repeat until they have"
                 + (old.IsOfWholeCluster ? "" : ", and a paused message may have been applied already"));
         }
     }
@@ -209,7 +210,7 @@ internal sealed class RestoreRun(
         var cipher = isOwn ? repository.CipherOf(_manifest) : null;
         await Task.WhenAll(_targets.Select(target => target.ReviewTokensAsync(record.Id, cipher))).ConfigureAwait(false);
         if (_targets.Find(target => target is { Replaces: true, LacksTokenReview: true }) is { } old)
-            _warnings.Add($"not all nodes of '{old.Name}' have been up with this version: its tokens may confirm lost writes");
+            _warnings.Add($"not all nodes of '{old.Name}' have been up with {VersionNames.Own}: its tokens may confirm lost writes");
     }
 
     private async Task<RestoreRecord> RestoreBoundariesAsync(RestoreRecord record)

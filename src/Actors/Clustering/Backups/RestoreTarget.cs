@@ -100,7 +100,7 @@ internal sealed class RestoreTarget(
             if (facts.MachineLevel < part.MachineLevel)
                 throw Refused($"the state machine of {set} is at level {facts.MachineLevel}, and the backup needs {part.MachineLevel}");
             if (Replaces && !facts.TakesPlans)
-                throw Refused($"{set} can be replaced when all its nodes have been up with this version: finish the upgrade first");
+                throw Refused($"{set} can be replaced when all its nodes have been up with {VersionNames.Own}: finish the upgrade first");
             if (!Replaces && facts is { SavesKeys: true, IsEmpty: false, Restoring: null })
             {
                 throw Refused($"{set} has keys: restore it under another name with --as, "

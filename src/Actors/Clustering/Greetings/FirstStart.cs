@@ -109,7 +109,7 @@ internal sealed class FirstStart(LocalRoot local, ClusterSettings settings, Root
         if (awaited.Nodes.Where(node => !HasHeard(node, now)).ToList() is [_, ..] missing)
         {
             return local.IsReleased
-                ? $"the upgrade of the cluster waits until this version runs on {string.Join(", ", missing)}; "
+                ? $"the upgrade of the cluster waits until {VersionNames.Own} runs on {string.Join(", ", missing)}; "
                     + "for a machine that is gone: actors nodes decommission --dead NAME"
                 : $"the first start of the cluster waits for {string.Join(", ", missing)}";
         }

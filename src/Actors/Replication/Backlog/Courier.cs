@@ -163,7 +163,7 @@ internal sealed class Courier
             else if (outcome is StepResult.Stale && _state.LibraryLevel >= GroupLevel.ClosingChannels)
                 Report(StepKind.Restamp, row, reason);
             else if (outcome is StepResult.Stale)
-                Fail($"group '{group.Name}' takes so late a message only when all nodes of its sender have this version", now);
+                Fail($"group '{group.Name}' takes so late a message only when all nodes of its sender have {VersionNames.Own}", now);
             else if (outcome is StepResult.Blamed)
                 Report(StepKind.Park, row, reason);
             else if (!outcome.IsDecided())

@@ -89,7 +89,8 @@ internal static class TransactionCodec
     /// <summary>The result for a reply that is not Ok.</summary>
     public static TransactionResult Failure(GroupReply reply) => new(!Unknown.Matches(reply.Error) ? reply : reply with
     {
-        Error = $"the request needs level {GroupLevel.Transactions} of the group: all its nodes must run this version, and be up together",
+        Error = $"the request needs level {GroupLevel.Transactions} of the group: "
+            + $"all its nodes must run {VersionNames.Own}, and be up together",
     });
 
     private static bool HasValue(StepOp kind) => kind is StepOp.IfValue or StepOp.Put;

@@ -192,8 +192,9 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     }
 
     /// <summary>One line for a person about an operation that a group has not carried out.</summary>
-    public static string WhyFailed(GroupId name, string error) =>
-        $"group '{name}' {(Applier.UnknownOperation.Matches(error) ? "needs all its nodes up with this version" : $"is down ({error})")}";
+    public static string WhyFailed(GroupId name, string error) => Applier.UnknownOperation.Matches(error)
+        ? $"group '{name}' needs all its nodes up with {VersionNames.Own}"
+        : $"group '{name}' is down ({error})";
 
     public Task<GroupReply> SubmitAsync(Operation operation, TimeSpan? timeout)
     {

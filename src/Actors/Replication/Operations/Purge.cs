@@ -87,7 +87,7 @@ internal sealed class Purge(IReadOnlyList<NodeId> nodes, TimeSpan timeout, Cance
             }
             catch (OperationFailedException) when (Stopwatch.GetElapsedTime(_start) > GroupOperations.AbsenceLimit)
             {
-                return (long.MaxValue, "a group can purge when all its nodes have run this version together");
+                return (long.MaxValue, $"a group can purge when all its nodes have run {VersionNames.Own} together");
             }
             catch (OperationFailedException)
             {

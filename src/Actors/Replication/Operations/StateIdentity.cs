@@ -29,7 +29,7 @@ internal sealed class StateIdentity(IStateMachine machine, StateSpace space)
         if (!_names.Accepts(saved.Machine))
             return (Outcome.Failed, $"{Mismatch(saved)}: {MachineNames.RenameAdvice(saved.Machine)}");
         if (IsLegacy && saved.Machine != Name.Machine)
-            return (Outcome.Unavailable, $"{Mismatch(saved)}: it fits when all nodes of the group have been up with this version");
+            return (Outcome.Unavailable, $"{Mismatch(saved)}: it fits when all nodes of the group have been up with {VersionNames.Own}");
         return null;
     }
 

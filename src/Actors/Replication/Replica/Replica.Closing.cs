@@ -40,7 +40,9 @@ internal abstract partial class Replica
 
     private void OnDirectoryReached(DirectoryReached m)
     {
-        if ((m.Error.Length > 0 ? $"the directory cannot decide now: a majority of actors.directory.members must be up, and all must run this version ({m.Error})" : AnswerAtOnce(m.Request)) is { } answer)
+        var refusal = m.Error.Length == 0 ? null : "the directory cannot decide now: a majority of actors.directory.members must be up, "
+            + $"and all must run {VersionNames.Own} ({m.Error})";
+        if ((refusal ?? AnswerAtOnce(m.Request)) is { } answer)
         {
             AnswerOperator(m.Request, answer);
             return;
@@ -63,7 +65,8 @@ internal abstract partial class Replica
             : _settings.IsLossy ? $"{group} has durability = memory, which allows no other protocol, commit, authority or reads"
             : WhyIllegal(mode) is { } illegal ? illegal
             : _environment.Directory is null ? "the directory decides on a change, and this cluster has none: set actors.directory.members on all nodes, as in config/change.conf"
-            : _applier.Level < GroupLevel.Modes ? $"{group} can change when all its nodes have run this version together: it is at level {_applier.Level}, and needs level {GroupLevel.Modes}"
+            : _applier.Level < GroupLevel.Modes ? $"{group} can change when all its nodes have run {VersionNames.Own} together: "
+                + $"it is at level {_applier.Level}, and needs level {GroupLevel.Modes}"
             : !IsSettled || !MayOrder || View!.Learners.Count > 0 || View.Members.Count < _settings.MinInView ? $"a change needs every member of {group}, and a node is silent or joining: wait for it, or remove it"
             : null;
     }

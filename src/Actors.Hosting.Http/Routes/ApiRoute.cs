@@ -5,7 +5,7 @@ namespace Actors.Hosting.Http;
 /// <param name="Path">The path below the prefix, with parameters in braces.</param>
 /// <param name="Right">What a token must be allowed to do.</param>
 /// <param name="Name">The name of the method in a generated client.</param>
-/// <param name="Summary">One sentence for the OpenAPI document.</param>
+/// <param name="Summary">For the OpenAPI document.</param>
 /// <param name="Handle">Answers a request that was admitted.</param>
 internal sealed record ApiRoute(string Method, string Path, Right Right, string Name, string Summary, Func<ApiRequest, Task> Handle)
 {

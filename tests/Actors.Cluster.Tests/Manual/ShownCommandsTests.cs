@@ -17,7 +17,7 @@ public sealed partial class ShownCommandsTests(ITestOutputHelper output)
         ? ["README.md", .. Directory.GetFiles(Path.Combine(SourceTree.Root, "docs"), "*.md", SearchOption.AllDirectories)
             .Select(file => Path.GetRelativePath(SourceTree.Root, file))
             .Where(page => page != Tutorial && CommandsOf(page).Count > 0)]
-        : ["README.md", "docs/develop/keyspaces.md", "docs/operate/keyspaces.md", "docs/cdn/networks.md"];
+        : ["README.md", "docs/develop/keyspaces.md", "docs/cdn/networks.md"];
 
     [LongTheory]
     [MemberData(nameof(Pages))]

@@ -110,7 +110,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
     [Fact, Gate]
     public async Task The_block_in_the_manual_undoes_every_change_to_the_settings_of_remoting()
     {
-        var undo = UndoBlock().Match(ManualPage.Read("docs/reference/hosting.md")).Value;
+        var undo = UndoBlock().Match(ManualPage.Read("docs/develop/embedding.md")).Value;
         var host = await SingleAsync(undo);
         var original = ConfigurationFactory.FromResource<RemoteSettings>("Akka.Remote.Configuration.Remote.conf");
 

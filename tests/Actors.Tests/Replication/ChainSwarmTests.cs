@@ -19,6 +19,10 @@ public sealed class ChainSwarmTests
             Assert.InRange(sweep.Sometimes[JoinInvariants.Remnant], 1, long.MaxValue);
     }
 
+    [LongFact]
+    public void Learners_that_wait_for_each_other_at_a_low_rate_of_transfer_all_join() =>
+        Assert.Null(GroupSwarm.Run(933839290, new SwarmOptions { Protocol = Protocol.Chain }).Failure);
+
     [Theory, Gate]
     [InlineData(993)]       // a member that was given up answers stale reads before and after it puts its log aside
     [InlineData(4851)]      // the last node of the directory waits to join again when all others are lost

@@ -22,7 +22,8 @@ internal static class ManualPage
         var beside = ((string[])["config", "src", "tests"])
             .SelectMany(folder => Directory.EnumerateFiles(FileOf(folder), "README.md", SearchOption.AllDirectories));
         var manual = Directory.EnumerateFiles(FileOf("docs"), "*.md").Concat(InParts().Select(FileOf));
-        return manual.Concat(beside).Append(FileOf("README.md")).Order(StringComparer.Ordinal);
+        return manual.Concat(beside).Append(FileOf("README.md")).Append(FileOf("tests/Benchmarks/figures.md"))
+            .Order(StringComparer.Ordinal);
     }
 
     private static string Root([CallerFilePath] string here = "") => Path.GetFullPath("../../../..", Path.GetDirectoryName(here)!);

@@ -72,7 +72,8 @@ internal sealed class SwarmRoutes
             var later = cut.Sum(host => Failures(host, () => WriteAsync(host))
                 + Failures(host, () => SendAsync(host, HttpMethod.Get, $"{Files}{_targets++}")));
             var isRight = _isSilent ? first <= 2 && later <= cut.Length : first + later == 0;
-            _simulation.World.Require(isRight, "A Dead Path Has A Detour", $"{first} and then {later} requests failed in {_cutRegion}");
+            if (!isRight)
+                _simulation.Fail("A Dead Path Has A Detour", $"{first} and then {later} requests failed in {_cutRegion}");
         }
 
         void CheckSecondCopy(SimHost[] region)
@@ -85,7 +86,8 @@ internal sealed class SwarmRoutes
             _fetches = 0;
             var failures = Failures(region[1], () => SendAsync(region[1], HttpMethod.Get, $"{Files}{first++}"));
             var isRight = failures + _fetches == 0 || revision() != before;
-            _simulation.World.Require(isRight, "A Second Copy Spares The Origin", $"{_fetches} objects were fetched again");
+            if (!isRight)
+                _simulation.Fail("A Second Copy Spares The Origin", $"{_fetches} objects were fetched again");
         }
 
         int Failures(SimHost host, Func<Task<bool>> send)
@@ -136,7 +138,8 @@ internal sealed class SwarmRoutes
         foreach (var region in all.Select(edge => edge.Region))
         {
             var isNear = Named(region).All(edge => edge.Region == region);
-            _simulation.World.Require(isNear, "Viewers Get The Nearest Region", $"DNS names a far edge for {region}");
+            if (!isNear)
+                _simulation.Fail("Viewers Get The Nearest Region", $"DNS names a far edge for {region}");
         }
 
         // A slow edge gives way only to another one of its region.

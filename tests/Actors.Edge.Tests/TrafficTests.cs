@@ -28,7 +28,8 @@ public sealed class TrafficTests : IDisposable
 
         Assert.Equal(5_000, Account.InMonth);
         Assert.EndsWith(
-            "the viewers of all edges have got more than traffic-alarm = 4.5 kB per month", Assert.Single(Warnings()), StringComparison.Ordinal);
+            "the viewers of all edges have got more than traffic-alarm = 4.5 kB per month",
+            Assert.Single(Warnings()), StringComparison.Ordinal);
 
         IEnumerable<string> Warnings() => TestNetwork.Edges.SelectMany(edge => _network.StatusOf(edge).Warnings);
     }

@@ -40,7 +40,9 @@ public interface IBroadcastGroup
     Task<BroadcastView> MembersAsync();
 
     /// <summary>Adds a node to the group, or replaces a member's earlier incarnation after a restart. Only for a group with <see cref="BroadcastSettings.MayJoin"/>.</summary>
-    /// <remarks>A new node joins only when the view is complete: when each member has all messages that any member had when the view began.</remarks>
+    /// <remarks>
+    /// A new node joins only when the view is complete: when each member has all messages that any member had when the view began.
+    /// </remarks>
     /// <returns>Empty when the node is a member now. Otherwise one line that says why not.</returns>
     [EditorBrowsable(EditorBrowsableState.Never)]
     Task<string> JoinAsync(NodeId node);

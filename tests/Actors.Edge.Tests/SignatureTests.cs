@@ -63,11 +63,11 @@ public sealed class SignatureTests : IDisposable
     [InlineData("https://old.test/private/other/a", "https://site.test/private/other/a")]
     [InlineData("https://site.test/open/a", "http://site.test/open/a")]
     [InlineData("http://site.test/open/a", "https://site.test/open/a")]
-    public void A_signature_opens_no_URL_to_which_no_redirect_leads(string signed, string asked)
+    public void A_signature_opens_no_URL_to_which_no_redirect_leads(string url, string asked)
     {
         Redirect();
 
-        Assert.Equal("403", _network.Get("e1", asked + new Uri(_signer.Sign(signed, Soon)).Query));
+        Assert.Equal("403", _network.Get("e1", asked + new Uri(_signer.Sign(url, Soon)).Query));
     }
 
     [Fact]

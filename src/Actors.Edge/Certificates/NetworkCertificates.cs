@@ -4,6 +4,7 @@ using Actors.Edge.Control;
 using Actors.Edge.Following;
 using Actors.Edge.Settings;
 using Actors.Hosting.Configuration;
+using Actors.Wire;
 
 namespace Actors.Edge.Certificates;
 

@@ -6,6 +6,7 @@ using Actors.Edge.Settings;
 using Actors.Edge.Signing;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Wire;
 using Akka.Configuration;
 
 namespace Actors.Edge.Control;

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Actors.Persistence;
 using Actors.Replication;
+using Actors.Wire;
 using Microsoft.AspNetCore.Http;
 using static Actors.Hosting.Http.ApiContent;
 using static Actors.Hosting.Http.ApiParameter;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Actors.Persistence;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Wire;
 
 namespace Actors.Hosting;
 

@@ -5,6 +5,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Timing;
 using Actors.Typed;
+using Actors.Wire;
 
 namespace Actors.Hosting.Projections;
 

@@ -1,4 +1,5 @@
 using Actors.Timing;
+using Actors.Wire;
 using Akka.Event;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

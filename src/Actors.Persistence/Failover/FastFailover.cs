@@ -6,6 +6,7 @@ using Actors.Hosting.Platform;
 using Actors.Persistence.Monitoring;
 using Actors.Replication;
 using Actors.Timing;
+using Actors.Wire;
 using Akka;
 using Akka.Actor;
 using Akka.Actor.Setup;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Actors.Wire;
 
 namespace Actors.Persistence.Failover;
 

@@ -1,5 +1,6 @@
 using Actors.Hosting.Journals;
 using Actors.Replication.Operations;
+using Actors.Wire;
 
 namespace Actors.Persistence.Tests;
 

@@ -2,6 +2,7 @@ using System.Text;
 using Actors.Hosting.Projections;
 using Actors.Replication.Operations;
 using Actors.Typed;
+using Actors.Wire;
 
 namespace Actors.Persistence.Tests;
 

@@ -5,6 +5,7 @@ using Actors.Replication.Operations;
 using Actors.Storage;
 using Actors.Tests.ClusteringTests;
 using Actors.Typed;
+using Actors.Wire;
 
 namespace Actors.Tests.BacklogTests;
 

@@ -6,6 +6,7 @@ using Actors.Replication.Operations;
 using Actors.Sharding;
 using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
+using Actors.Wire;
 
 namespace Actors.Tests.BackupTests;
 

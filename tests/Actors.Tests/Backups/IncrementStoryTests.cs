@@ -6,6 +6,7 @@ using Actors.Replication.KeyValue;
 using Actors.Storage;
 using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
+using Actors.Wire;
 
 namespace Actors.Tests.BackupTests;
 

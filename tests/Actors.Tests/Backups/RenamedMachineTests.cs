@@ -8,6 +8,7 @@ using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
+using Actors.Wire;
 
 namespace Actors.Tests.BackupTests;
 

@@ -7,6 +7,7 @@ using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.TestKit;
 using Actors.Tests.BackupTests;
+using Actors.Wire;
 
 namespace Actors.Tests.ClusteringTests;
 

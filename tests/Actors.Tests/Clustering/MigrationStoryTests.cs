@@ -3,6 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
 using Actors.TestKit;
+using Actors.Wire;
 
 namespace Actors.Tests.ClusteringTests;
 

@@ -1,6 +1,7 @@
 using Actors.Hosting.Projections;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Wire;
 
 namespace Actors.Persistence.Projections;
 

@@ -3,6 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
+using Actors.Wire;
 
 namespace Actors.Clustering;
 

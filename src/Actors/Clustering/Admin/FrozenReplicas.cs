@@ -4,6 +4,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Actors.Timing;
+using Actors.Wire;
 
 namespace Actors.Clustering;
 

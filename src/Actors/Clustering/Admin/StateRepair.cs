@@ -5,6 +5,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Actors.Timing;
+using Actors.Wire;
 using static Actors.Replication.Operations.GroupOperator;
 
 namespace Actors.Clustering;

@@ -3,6 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Timing;
+using Actors.Wire;
 
 namespace Actors.Clustering;
 

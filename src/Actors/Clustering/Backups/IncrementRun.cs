@@ -1,6 +1,7 @@
 using Actors.Backups;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Wire;
 
 namespace Actors.Clustering;
 

@@ -2,6 +2,7 @@ using Actors.Backups;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Wire;
 using static Actors.Replication.Operations.GroupOperator;
 
 namespace Actors.Clustering;

@@ -1,5 +1,6 @@
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Wire;
 
 namespace Actors.Clustering;
 

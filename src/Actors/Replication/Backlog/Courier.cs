@@ -3,6 +3,7 @@ using System.Text;
 using Actors.Membership;
 using Actors.Replication.Operations;
 using Actors.Timing;
+using Actors.Wire;
 
 namespace Actors.Replication.Backlog;
 

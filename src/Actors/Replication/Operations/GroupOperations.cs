@@ -1,6 +1,7 @@
 using Actors.Membership;
 using Actors.Replication.Client;
 using Actors.Timing;
+using Actors.Wire;
 
 namespace Actors.Replication.Operations;
 

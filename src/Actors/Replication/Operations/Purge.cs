@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Actors.Membership;
 using Actors.Replication.Client;
+using Actors.Wire;
 
 namespace Actors.Replication.Operations;
 

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Wire;
 using Akka.Event;
 
 namespace Actors.Replication.PrimaryBackup;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace Actors;
+namespace Actors.Wire;
 
 /// <summary>For messages that a person reads. A reply of <c>Apply</c> must be equal on all replicas, so it may not have them.</summary>
 internal static class VersionNames

@@ -149,8 +149,12 @@ internal sealed class Upstream
         public IReadOnlyList<Hop> Hops => field ??= upstream._owners.HopsFor(Route, Target, role);
 
         /// <summary>A deputy trusts no copy of its own, so a failed offer does not make a stale one stand in.</summary>
-        public override long TrustedFrom =>
-            role is Role.Deputy ? long.MaxValue : (Route.Site.Settings.Asks ? arrival.TrustedFrom : null) ?? long.MinValue;
+        public override long TrustedFrom => role switch
+        {
+            Role.Deputy => long.MaxValue,
+            _ when Route.Site.Settings.Asks && arrival.TrustedFrom is { } withoutLease => withoutLease,
+            _ => long.MinValue,
+        };
 
         /// <summary>The asking edge treats the answer of a relay as that of the origin.</summary>
         public override bool CompressesPassing => role is not Role.Relay;

@@ -74,6 +74,32 @@ public sealed class FullDiskStoryTests
         Assert.True(story.Status(small).LastIndex < second.Index);
     }
 
+    [Theory, Gate]
+    [InlineData("chain", 3)]
+    [InlineData("chain", 5)]
+    [InlineData("directed", 3)]
+    [InlineData("directed", 5)]
+    public void Nodes_without_space_for_the_state_do_not_keep_a_missing_member_from_returning(string mode, int nodes)
+    {
+        using var story = Begin(mode, nodes);
+        var (head, healthy) = (story.Primary, story.Backup);
+        LeaveFree(story, 0.4, story.Backups.Skip(1).Take(nodes / 2).ToList());
+        Assert.Equal(80, Fill(story));
+
+        // The nodes ask for the learner's place at fixed intervals, so the moment of the restart decides who is first.
+        for (var moment = 0; moment < 6; moment++)
+        {
+            story.Node(healthy).Crash();
+            story.Simulation.RunFor(TimeSpan.FromMilliseconds(4_000 + (70 * moment)));
+            Assert.DoesNotContain(healthy, story.Status(head).Members);
+            story.Node(healthy).RestartIfDown();
+            story.Simulation.RunFor(TimeSpan.FromSeconds(3));
+            Assert.Contains(healthy, story.Status(head).Members);
+        }
+
+        Assert.Equal(Outcome.Ok, story.Ended(story.Put(head, "again", Value)).Outcome);
+    }
+
     [Theory, MemberData(nameof(Modes))]
     public void A_leader_with_space_refuses_data_when_both_others_have_none(string mode)
     {
@@ -138,11 +164,12 @@ public sealed class FullDiskStoryTests
         Assert.Equal("1", story.Value(story.Get(story.Primary, "count")));
     }
 
-    private static Story Begin(string mode) => new Story(3, settings => settings with
+    private static Story Begin(string mode, int nodes = 3) => new Story(nodes, settings => settings with
     {
         Protocol = mode is "chain" ? Protocol.Chain : Protocol.PrimaryBackup,
         Commit = mode is "majority" ? CommitRule.Majority : CommitRule.All,
         Authority = mode is "chain" or "directed" ? ViewAuthority.Directory : ViewAuthority.Self,
+        MinInView = Quorum.Majority(nodes),
         LogLimitBytes = 160_000,
         EventsKept = 1,
     }).Begin();

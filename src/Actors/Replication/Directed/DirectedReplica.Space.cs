@@ -8,8 +8,17 @@ internal abstract partial class DirectedReplica
     /// <summary>It still tries now and then, because the entries that it lacks may be deletions.</summary>
     private static readonly TimeSpan ExhaustedPause = TimeSpan.FromMinutes(1);
 
-    private bool WaitsForSpace =>
-        _store.Space is SpaceLevel.Exhausted && _record is { IsBelowMin: false } && Now - _enteredAt < ExhaustedPause;
+    private TimeSpan _epochLearnedAt;
+
+    private bool WaitsForSpace => _store.Space is SpaceLevel.Exhausted && _record is not null && (IsInPause || LetsOthersGoFirst);
+
+    private bool IsInPause => !_record!.IsBelowMin && Now - _enteredAt < ExhaustedPause;
+
+    /// <summary>A dropped learner hears of its free place first. If it took that place again, a node with space might never get it.</summary>
+    private bool LetsOthersGoFirst => LacksAnotherNode && !IsPlaceLeftFree;
+
+    // The other missing nodes ask once in each election timeout.
+    private bool IsPlaceLeftFree => _record!.View.Learners.Count == 0 && Now - _epochLearnedAt >= 3 * _settings.ElectionTimeout;
 
     protected override bool CanDoWithout(Progress follower) => !_record!.View.IsMember(follower.Id) && !_record.IsBelowMin;
 

@@ -223,6 +223,7 @@ internal abstract partial class DirectedReplica : Replica
             return;
         var (wasWedged, beganWedged) = (_record?.Epoch < Epoch, _record?.Epoch < _epochAtStart);
         _record = record;
+        _epochLearnedAt = isNewEpoch ? Now : _epochLearnedAt;
         _records.TakeView(record);
         _losses = record.Losses;
         if (!_history.Told.SequenceEqual(_losses))

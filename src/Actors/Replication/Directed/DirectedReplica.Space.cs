@@ -14,7 +14,7 @@ internal abstract partial class DirectedReplica
 
     private bool IsInPause => !_record!.IsBelowMin && Now - _enteredAt < ExhaustedPause;
 
-    /// <summary>A dropped learner hears of its free place first. If it took that place again, a node with space might never get it.</summary>
+    /// <summary>A dropped learner hears of the free place first. If it took that place again, a node with space might starve.</summary>
     private bool LetsOthersGoFirst => LacksAnotherNode && !IsPlaceLeftFree;
 
     // The other missing nodes ask once in each election timeout.

@@ -123,6 +123,7 @@ public interface IReplicatedGroup
     Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null);
 
     /// <summary>Watches the changes to keys that begin with <paramref name="prefix"/>, as this node applies them. It begins after the index <paramref name="after"/>, or with the present when that is null.</summary>
+    /// <remarks>The stream ends when this node's replica starts again or leaves the group. Then resume after the last change.</remarks>
     /// <exception cref="CompactedException">Changes after <paramref name="after"/> are no longer held. Scan the keys, then watch from the index of the scan.</exception>
     IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation);
 

@@ -115,6 +115,7 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
     /// <param name="prefix">The beginning of the keys, at most 1024 bytes. Empty for all keys.</param>
     /// <param name="after">Only changes with a higher revision are returned. With null the watch begins with the next change.</param>
     /// <param name="cancellation">Ends the watch.</param>
+    /// <remarks>The stream ends when this node's replica starts again or leaves the group. Then resume after the last change.</remarks>
     /// <exception cref="CompactedException">Changes after <paramref name="after"/> are no longer held. Scan the keys, then watch after the index of the first page.</exception>
     /// <exception cref="CommandRejectedException">The group's events are not those of a key-value machine.</exception>
     public async IAsyncEnumerable<KeyValueChange> WatchAsync(ReadOnlyMemory<byte> prefix, long? after = null, [EnumeratorCancellation] CancellationToken cancellation = default)

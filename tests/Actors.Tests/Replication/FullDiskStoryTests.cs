@@ -100,6 +100,26 @@ public sealed class FullDiskStoryTests
         Assert.Equal(Outcome.Ok, story.Ended(story.Put(head, "again", Value)).Outcome);
     }
 
+    [Fact, Gate]
+    public void A_member_that_fetches_the_state_does_not_stand_in_for_a_full_one()
+    {
+        using var story = Begin("majority", transferRate: 128 << 10);
+        var (leader, behind, small) = (story.Primary, story.Backups[0], story.Backups[1]);
+        story.Node(behind).Crash();
+        var random = new Random(1);
+        for (var i = 0; i < 80; i++)
+            story.Ended(story.Put(leader, $"k{i}", random.GetHexString(Value.Length)));
+        story.Simulation.RunFor(TimeSpan.FromSeconds(2));
+        story.Node(behind).RestartIfDown();
+        LeaveFree(story, 0.4, small);
+
+        Assert.True(story.Ended(story.Put(leader, "more", Value)).Reply!.Value.IsDiskFull);
+        Assert.Equal(Outcome.Ok, story.Ended(story.Delete(leader, "begin")).Outcome);
+
+        story.Repeatedly(() => story.Status(behind).CommitIndex == story.Status(leader).CommitIndex);
+        Assert.Equal(Outcome.Ok, story.Ended(story.Put(leader, "more", Value)).Outcome);
+    }
+
     [Theory, MemberData(nameof(Modes))]
     public void A_leader_with_space_refuses_data_when_both_others_have_none(string mode)
     {
@@ -164,7 +184,7 @@ public sealed class FullDiskStoryTests
         Assert.Equal("1", story.Value(story.Get(story.Primary, "count")));
     }
 
-    private static Story Begin(string mode, int nodes = 3) => new Story(nodes, settings => settings with
+    private static Story Begin(string mode, int nodes = 3, long transferRate = 24 << 20) => new Story(nodes, settings => settings with
     {
         Protocol = mode is "chain" ? Protocol.Chain : Protocol.PrimaryBackup,
         Commit = mode is "majority" ? CommitRule.Majority : CommitRule.All,
@@ -172,6 +192,7 @@ public sealed class FullDiskStoryTests
         MinInView = Quorum.Majority(nodes),
         LogLimitBytes = 160_000,
         EventsKept = 1,
+        TransferBytesPerSecond = transferRate,
     }).Begin();
 
     private static void LeaveFree(Story story, double reserves, params IReadOnlyList<NodeId> nodes)

@@ -13,6 +13,7 @@ public sealed class FailedSeedsTests
     [InlineData("slow-disks", 1661)]    // a client left the slow head of a chain for a dead node, again and again
     [InlineData("full-disks", 461567349)]   // a learner without space kept its place from a node that returned
     [InlineData("full-disks", 461567406)]   // the same in a chain
+    [InlineData("full-disks", 439335000)]   // a member that fetched the state counted as room, so a full one got the data
     [InlineData("broadcast", 50)]           // a cut dropped waiting messages without a word
     [InlineData("broadcast", 80)]           // a member gave up its state while the givers were only behind
     [InlineData("broadcast", 6610192)]      // each acknowledgement checked all waiting messages, so a busy group got slower and slower

@@ -298,7 +298,9 @@ internal abstract partial class Replica
 
     public virtual Progress? NextLink => null;
 
-    public virtual bool IsHeard(Progress follower) => SilenceSince(follower.HeardAt) < ForDisks(_settings.KickAfter);
+    public bool CanAcknowledge(Progress follower) => IsHeard(follower) && !follower.LacksState;
+
+    protected virtual bool IsHeard(Progress follower) => SilenceSince(follower.HeardAt) < ForDisks(_settings.KickAfter);
 
     /// <summary>True when entries are committed without this follower.</summary>
     protected abstract bool CanDoWithout(Progress follower);

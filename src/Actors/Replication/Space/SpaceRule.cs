@@ -4,9 +4,9 @@ using Actors.Wire;
 namespace Actors.Replication;
 
 /// <summary>What a leader knows about the volume of a member.</summary>
-internal readonly record struct MemberSpace(MemberId Id, bool IsFull, bool IsExhausted, bool IsHeard)
+internal readonly record struct MemberSpace(MemberId Id, bool IsFull, bool IsExhausted, bool CanAcknowledge)
 {
-    public bool HasRoom => IsHeard && !IsFull;
+    public bool HasRoom => CanAcknowledge && !IsFull;
 }
 
 /// <summary>Decides whether a group with full disks still takes data.</summary>

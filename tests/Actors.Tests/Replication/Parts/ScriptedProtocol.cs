@@ -56,7 +56,7 @@ internal sealed class ScriptedProtocol : ICommitState, IFollowerProgress, IClien
 
     public ProtocolDetails Details => new(null, false, ReplicaCondition.None, [], [], Execution.Everywhere, 1, null);
 
-    public bool IsHeard(Progress follower) => true;
+    public bool CanAcknowledge(Progress follower) => true;
 
     public TimeSpan ForDisks(TimeSpan timeout) => timeout;
 }

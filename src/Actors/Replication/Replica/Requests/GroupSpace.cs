@@ -99,7 +99,7 @@ internal sealed class GroupSpace(ReplicaContext context, ReplicaStore store, Dat
     private MemberSpace OfMember(MemberId member, int place)
     {
         if (member == store.Records.Id)
-            return new(member, Report.IsFullAt(0), Report.IsExhaustedAt(0), IsHeard: true);
+            return new(member, Report.IsFullAt(0), Report.IsExhaustedAt(0), CanAcknowledge: true);
         if (protocol.NextLink is { } next)
             return ReportedBy(next, place - 1);
         foreach (var follower in protocol.Followers)
@@ -108,10 +108,10 @@ internal sealed class GroupSpace(ReplicaContext context, ReplicaStore store, Dat
                 return ReportedBy(follower, 0);
         }
 
-        return new(member, IsFull: false, IsExhausted: false, IsHeard: false);
+        return new(member, IsFull: false, IsExhausted: false, CanAcknowledge: false);
 
         MemberSpace ReportedBy(Progress reporter, int bit) =>
-            new(member, reporter.Space.IsFullAt(bit), reporter.Space.IsExhaustedAt(bit), protocol.IsHeard(reporter));
+            new(member, reporter.Space.IsFullAt(bit), reporter.Space.IsExhaustedAt(bit), protocol.CanAcknowledge(reporter));
     }
 
     private bool StillOverflows(List<MemberSpace> members) =>

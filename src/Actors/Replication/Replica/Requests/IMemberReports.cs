@@ -17,7 +17,8 @@ internal interface IMemberReports
     /// <summary>The next link of a chain. It also reports for the links behind it.</summary>
     Progress? NextLink { get; }
 
-    bool IsHeard(Progress follower);
+    /// <summary>False for a follower that is silent, or that must fetch the state before it takes entries.</summary>
+    bool CanAcknowledge(Progress follower);
 
     /// <summary>Lengthens a time-out for something that waits for the group's disks.</summary>
     TimeSpan ForDisks(TimeSpan timeout);

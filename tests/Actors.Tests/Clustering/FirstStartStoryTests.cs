@@ -60,15 +60,17 @@ public sealed class FirstStartStoryTests
         Assert.Matches("^actors.restore-from begins a new cluster.*remove actors.cluster-id", line);
     }
 
-    [Fact]
-    public void An_old_image_stays_refused_however_often_it_starts()
+    [Theory, InlineData(true), InlineData(false)]
+    public void An_old_image_stays_refused_however_often_it_starts(bool hasNotedItsStart)
     {
         using var cluster = new SimCluster(1, SimSettings.Of(3)).Begin();
         var node = cluster.Add("n4");
-        cluster.Wait(3);
+        cluster.Simulation.RunUntil(() => node.Local.Identity is not null, TimeSpan.FromSeconds(3));
+        if (hasNotedItsStart)
+            cluster.Wait(3);
         var image = node.TakeImage();
         node.Start();
-        cluster.Wait(3);
+        cluster.Wait(15);       // so the image's next start gets a higher number than the recorded one
         node.StartFrom(image);
 
         for (var start = 0; start < 4; start++)

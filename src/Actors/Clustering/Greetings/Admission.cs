@@ -61,8 +61,11 @@ internal sealed class Admission(LocalRoot local, RootStore store)
     public string? WhyRefused() => local.Copy.IsRemoved(Self.Incarnation) ? Decommissioned : WhyOtherFolder();
 
     /// <summary>The refusal of one of two folders of this node.</summary>
-    public string? WhyOtherFolder() =>
-        _refusal ?? (local.Copy.CardOf(Self) is { } recorded && HasMissed(recorded) ? Describe(Verdict.Diverged, recorded) : null);
+    public string? WhyOtherFolder() => _refusal ?? WhyDiverged(local.Copy);
+
+    /// <summary>The refusal when <paramref name="copy"/> records a start of this folder that the folder does not know.</summary>
+    public string? WhyDiverged(RootCopy copy) =>
+        copy.CardOf(Self) is { } recorded && HasMissed(recorded) ? Describe(Verdict.Diverged, recorded) : null;
 
     /// <summary>True when this process must end, because <paramref name="peer"/> knows another one under its name.</summary>
     /// <remarks>Clones object to their originals too. So the cluster's recorded process ends only if it is the copy.</remarks>

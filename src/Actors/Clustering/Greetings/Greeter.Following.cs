@@ -180,6 +180,8 @@ internal sealed partial class Greeter
         groups.RemoveAll(copy.IsDeleted);
         groups.ForEach(group => _report.Tidy(copy.Groups[group]));
         _store.Put(RootStore.Cursor, w => w.Int64(copy.Cursor));
+        if (_admission.WhyDiverged(copy) is { } why)
+            _admission.StayRefused(why);        // an image without an earlier start could not tell this from the rows again
         Save();     // before a replica acts on the rows, so that the store has them whenever it has the replica's writes
 
         var hasOtherNodes = _local.Follow(copy);

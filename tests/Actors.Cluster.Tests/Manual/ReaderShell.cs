@@ -73,7 +73,7 @@ internal sealed class ReaderShell : IDisposable
         var shell = Process.Start(start)!;
         shell.StandardInput.WriteLine("exec 2>&1; ip link set lo up");
         shell.StandardInput.WriteLine(_setup ?? $$"""
-            ln -sf '{{SourceTree.Root}}'/{src,tests,config} .
+            ln -sf '{{SourceTree.Root}}'/{src,tests,config,docs} .
             actors() { command {{string.Join(' ', NodeProgram.Built.Select(word => $"'{word}'"))}} "$@"; }
             dotnet() { command '{{NodeProgram.DotNet}}' exec "$3/bin/{{SourceTree.Configuration}}"/*/"${3##*/}.dll"; }      # dotnet run --project FOLDER, without the build
             """);

@@ -14,6 +14,9 @@ internal static class TemplateBuild
             NodeProgram.DotNet, "build", Project, "--configuration", SourceTree.Configuration,
             "--no-dependencies", "--disable-build-servers",     // the libraries were built with the tests
         ];
-        return NodeProgram.RunAsync(build, SourceTree.Root, within: TimeSpan.FromMinutes(15)).SucceedsAsync();
+
+        // NuGet leaves its cache in the folder of the run, and git ignores this one.
+        var folder = Directory.CreateDirectory(Path.Combine(Project, "obj")).FullName;
+        return NodeProgram.RunAsync(build, folder, within: TimeSpan.FromMinutes(15)).SucceedsAsync();
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using Actors.Membership;
@@ -11,7 +10,7 @@ namespace Actors.Hosting;
 internal sealed class CertificateWatch : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
-    private static readonly ConcurrentDictionary<CertificateWatch, bool> Living = [];
+    private static readonly WeakSet<CertificateWatch> Living = new();
     private static readonly Meter Meter = new("Actors");
 
     private readonly NodeId _node;
@@ -20,7 +19,8 @@ internal sealed class CertificateWatch : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
     static CertificateWatch() => Meter.CreateObservableGauge(
-        "actors.certificate.remaining", () => Living.Keys.Select(watch => watch.Remaining), "s", "Time until the first of the node's own certificates expires");
+        "actors.certificate.remaining", () => Living.Items.Select(watch => watch.Remaining), "s",
+        "Time until the first of the node's own certificates expires");
 
     public CertificateWatch(NodeId node, NodeIdentity identity, IDictionary<string, string>? labels)
     {
@@ -38,11 +38,11 @@ internal sealed class CertificateWatch : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        Living[this] = true;
+        Living.Add(this);
         Timers.StartPeriodicTimer(nameof(Look), Look.Instance, TimeSpan.Zero, Interval);
     }
 
-    protected override void PostStop() => Living.TryRemove(this, out _);
+    protected override void PostStop() => Living.Remove(this);
 
     protected override void OnReceive(object message)
     {

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Actors.Hosting.Monitoring;
 
@@ -7,7 +6,7 @@ namespace Actors.Persistence.Import;
 /// <summary>The metrics of the imports in this process.</summary>
 internal static class ImportMeter
 {
-    private static readonly ConcurrentDictionary<SqlImport, bool> Living = [];
+    private static readonly WeakSet<SqlImport> Living = new();
     private static readonly Meter Meter = new("Actors");
 
     static ImportMeter()
@@ -21,14 +20,14 @@ internal static class ImportMeter
 
     public static void Observe(SqlImport import, CancellationToken stop)
     {
-        Living[import] = true;
-        stop.Register(() => Living.TryRemove(import, out _));
+        Living.Add(import);
+        stop.Register(() => Living.Remove(import));
     }
 
     private static void Gauge(string name, string? unit, string description, Func<ImportReport, double?> read) =>
         Meter.CreateObservableGauge(
         name,
-        () => from import in Living.Keys
+        () => from import in Living.Items
               let report = import.Report()
               let value = read(report)
               where value is not null

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Actors.Hosting;
 using Actors.Hosting.Monitoring;
@@ -17,7 +16,7 @@ internal sealed class MemberMeter
     private static readonly TimeSpan Recent = TimeSpan.FromMinutes(15);
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-    private static readonly ConcurrentDictionary<MemberMeter, bool> Living = [];
+    private static readonly WeakSet<MemberMeter> Living = new();
     private static readonly Meter Meter = new("Actors");
 
     /// <summary>The number of a state in the metrics is its index.</summary>
@@ -67,16 +66,16 @@ internal sealed class MemberMeter
     public static void Start(ActorSystem system)
     {
         var meter = new MemberMeter(system);
-        Living[meter] = true;
-        IHostedNode.Of(system).Node.Jobs.Stopping.Register(() => Living.TryRemove(meter, out _));
+        Living.Add(meter);
+        IHostedNode.Of(system).Node.Jobs.Stopping.Register(() => Living.Remove(meter));
     }
 
     private static IEnumerable<Measurement<double>> Each(Func<MemberMeter, FailoverMonitor, IEnumerable<Measurement<double>>> measure) =>
-        Living.Keys.SelectMany(meter => MemberMonitor.Of(meter._system).Failover is { } failover ? measure(meter, failover) : []);
+        Living.Items.SelectMany(meter => MemberMonitor.Of(meter._system).Failover is { } failover ? measure(meter, failover) : []);
 
     private static IEnumerable<Measurement<double>> Regions(Func<RegionCount, int> value)
     {
-        foreach (var meter in Living.Keys)
+        foreach (var meter in Living.Items)
         {
             meter._count();
             foreach (var (member, region) in meter._regions)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Actors.TestKit;
 using Akka.Actor;
 using Akka.Configuration;
@@ -22,6 +23,28 @@ public class EngineTests
 
         Assert.Equal(10, handled);
         Assert.Equal(1, most);
+    }
+
+    [Fact, Gate]
+    public Task A_simulation_with_replicas_is_collected_after_its_end()
+    {
+        var world = RunCluster();
+
+        // A listener of another test may hold the replicas for a moment.
+        return new Poller(TimeSpan.FromMinutes(1), intervalMs: 1_000).UntilAsync(() => IsCollected(world));
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static WeakReference RunCluster()
+        {
+            using var cluster = new SimCluster(1, SimSettings.Of(3)).Begin();
+            return new WeakReference(cluster.Simulation.World);
+        }
+
+        static bool IsCollected(WeakReference reference)
+        {
+            GC.Collect();
+            return !reference.IsAlive;
+        }
     }
 
     /// <summary>Seed 16656 of the chain swarm found this: a replica answered as the head before its node had handled that change.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 
 namespace Actors.Persistence.Projections;
@@ -6,7 +5,7 @@ namespace Actors.Persistence.Projections;
 /// <summary>The metrics of the slices that run in this process.</summary>
 internal static class ProjectionMeter
 {
-    private static readonly ConcurrentDictionary<ProjectionWorker, bool> Living = [];
+    private static readonly WeakSet<ProjectionWorker> Living = new();
     private static readonly Meter Meter = new("Actors");
 
     static ProjectionMeter()
@@ -26,8 +25,8 @@ internal static class ProjectionMeter
 
     public static void Observe(ProjectionWorker worker, CancellationToken stop)
     {
-        Living[worker] = true;
-        stop.Register(() => Living.TryRemove(worker, out _));
+        Living.Add(worker);
+        stop.Register(() => Living.Remove(worker));
     }
 
     public static void Count(Counter<long> counter, ProjectionParts parts, int count) => counter.Add(count, TagsOf(parts));
@@ -37,5 +36,5 @@ internal static class ProjectionMeter
 
     private static void Gauge(string name, string unit, string description, Func<IReadOnlyList<SliceRun>, double> read) =>
         Meter.CreateObservableGauge(
-            name, () => Living.Keys.Select(worker => new Measurement<double>(read(worker.Runs), TagsOf(worker.Parts))), unit, description);
+            name, () => Living.Items.Select(worker => new Measurement<double>(read(worker.Runs), TagsOf(worker.Parts))), unit, description);
 }

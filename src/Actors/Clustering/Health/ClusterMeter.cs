@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Text.Json;
 using Actors.Backups;
@@ -10,7 +9,7 @@ namespace Actors.Clustering;
 internal sealed class ClusterMeter
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
-    private static readonly ConcurrentDictionary<ClusterMeter, bool> Living = [];
+    private static readonly WeakSet<ClusterMeter> Living = new();
     private static readonly Meter Meter = new("Actors");
 
     private readonly ILocalGroups _node;
@@ -22,16 +21,16 @@ internal sealed class ClusterMeter
     static ClusterMeter()
     {
         Meter.CreateObservableGauge(
-            "actors.cluster.survives", () => Living.Keys.Select(node => node.Survives()), "{failure}",
+            "actors.cluster.survives", () => Living.Items.Select(node => node.Survives()), "{failure}",
             "How many more failures the weakest group survives; -1 when it takes no writes, NaN where another node reports it");
         Meter.CreateObservableGauge(
-            "actors.cluster.stuck", () => Living.Keys.SelectMany(node => node.Stuck()), "{trouble}",
+            "actors.cluster.stuck", () => Living.Items.SelectMany(node => node.Stuck()), "{trouble}",
             "Stuck groups, hand-overs and decommissions, by kind");
         Meter.CreateObservableGauge(
-            "actors.transfer.progress", () => Living.Keys.SelectMany(node => node.Transfers()), null,
+            "actors.transfer.progress", () => Living.Items.SelectMany(node => node.Transfers()), null,
             "The share of a group's state that a member has fetched");
         Meter.CreateObservableGauge(
-            "actors.store.damaged", () => Living.Keys.Select(node => node.Damaged()), null, "1 when a file of the store is damaged");
+            "actors.store.damaged", () => Living.Items.Select(node => node.Damaged()), null, "1 when a file of the store is damaged");
         BackupGauge(
             "actors.backup.age", "s", "The age of the last good backup; -1 without one",
             (status, now) => now - status.LastGoodTime is { } age ? Math.Max(0, age.TotalSeconds) : -1);
@@ -71,8 +70,8 @@ internal sealed class ClusterMeter
     /// <summary>Reports until the node stops.</summary>
     public void Start()
     {
-        Living[this] = true;
-        _node.Jobs.Stopping.Register(() => Living.TryRemove(this, out _));
+        Living.Add(this);
+        _node.Jobs.Stopping.Register(() => Living.Remove(this));
     }
 
     /// <summary>The last result; null where another node reports.</summary>
@@ -88,7 +87,7 @@ internal sealed class ClusterMeter
     private static void BackupGauge(string name, string? unit, string description, Func<BackupStatus, DateTimeOffset, double> read) =>
         Meter.CreateObservableGauge(
             name,
-            () => from meter in Living.Keys
+            () => from meter in Living.Items
                   select new Measurement<double>(read(meter._backups.Status, meter._node.Time.GetUtcNow()), meter.Tag),
             unit, description);
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Actors.Membership;
 using Actors.Timing;
@@ -12,7 +11,7 @@ namespace Actors.Replication;
 /// <remarks>The replica writes them on its own thread, and a collector reads them on another one. Without a listener a histogram or counter costs one branch.</remarks>
 internal sealed class ReplicaMeter
 {
-    private static readonly ConcurrentDictionary<ReplicaMeter, bool> Living = [];
+    private static readonly WeakSet<ReplicaMeter> Living = new();
     private static readonly Meter Meter = new("Actors");
     private static readonly Histogram<double> CommitDuration = Meter.CreateDurationHistogram(
         "actors.commit.duration", "Time from the order of a write by the primary to its commit");
@@ -52,14 +51,20 @@ internal sealed class ReplicaMeter
         Meter.CreateObservableGauge("actors.backlog.items", BacklogItems, "{item}", "The backlog at the leader, by its lists");
         Meter.CreateObservableGauge("actors.backlog.age", BacklogAges, "s", "How long the oldest overdue item has waited");
         Meter.CreateObservableGauge("actors.member.lag", Lags, "{entry}", "Entries of the primary's log that a member does not have on disk yet");
-        Meter.CreateObservableGauge("actors.tokens.usage", () => Living.Keys.Select(r => new Measurement<double>(r._tokenUsage, r._tags)), null, "The share of max-token-bytes, or of max-tokens, that idempotency tokens take");
-        Meter.CreateObservableGauge("actors.lease.held", () => Living.Keys.Where(r => r._lease >= 0).Select(r => new Measurement<long>(r._lease, r._tags)), null, "1 where a replica may answer reads by its lease, 0 where a read would wait for a round; only in groups with leases");
+        Meter.CreateObservableGauge(
+            "actors.tokens.usage",
+            () => Living.Items.Select(r => new Measurement<double>(r._tokenUsage, r._tags)), null,
+            "The share of max-token-bytes, or of max-tokens, that idempotency tokens take");
+        Meter.CreateObservableGauge(
+            "actors.lease.held",
+            () => Living.Items.Where(r => r._lease >= 0).Select(r => new Measurement<long>(r._lease, r._tags)), null,
+            "1 where a replica may answer reads by its lease, 0 where a read would wait for a round; only in groups with leases");
     }
 
     public ReplicaMeter(GroupId group, NodeId node)
     {
         _tags = TagsOf(group, node);
-        Living[this] = true;
+        Living.Add(this);
         foreach (var counter in (Counter<long>[])[Elections, Kicks, Refusals, Lost])
             counter.Add(0, _tags);      // an alarm on any increase sees the first event only if the series existed before
     }
@@ -123,15 +128,16 @@ internal sealed class ReplicaMeter
 
     public void Refused() => Refusals.Add(1, _tags);
 
-    public void End() => Living.TryRemove(this, out _);
+    public void End() => Living.Remove(this);
 
     private static KeyValuePair<string, object?>[] TagsOf(GroupId group, NodeId node) =>
         [new("group", group.Name.Value), new("node", node.Value)];
 
-    private static IEnumerable<Measurement<long>> Each(Func<ReplicaMeter, long> value) => Living.Keys.Select(replica => new Measurement<long>(value(replica), replica._tags));
+    private static IEnumerable<Measurement<long>> Each(Func<ReplicaMeter, long> value) =>
+        Living.Items.Select(replica => new Measurement<long>(value(replica), replica._tags));
 
     private static IEnumerable<Measurement<long>> BacklogItems() =>
-        from replica in Living.Keys
+        from replica in Living.Items
         from list in replica.Backlog is var (messages, timers, paused, parked, _) and var all
             ?
             [
@@ -142,14 +148,14 @@ internal sealed class ReplicaMeter
         select new Measurement<long>(list.Count, replica._tags.Append(new("list", list.Name)));
 
     private static IEnumerable<Measurement<double>> BacklogAges() =>
-        from replica in Living.Keys
+        from replica in Living.Items
         let backlog = replica.Backlog
         where backlog is not null
         select new Measurement<double>(backlog.Age.TotalSeconds, replica._tags);
 
     private static IEnumerable<Measurement<long>> Lags()
     {
-        foreach (var replica in Living.Keys)
+        foreach (var replica in Living.Items)
         {
             foreach (var (member, entries) in replica._lags)
             {

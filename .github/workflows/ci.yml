@@ -46,8 +46,7 @@ jobs:
       fail-fast: false
       matrix:
         part: [tests, sweeps, upgrades, failover, faults, busy, akka, kubernetes, dns, nginx, wine, qemu, sites, conformance, museum]
-    # The sweeps need more memory than a standard runner has. The variable LARGE_RUNNER of the repository can name a larger one.
-    runs-on: ${{ matrix.part == 'sweeps' && vars.LARGE_RUNNER || 'ubuntu-24.04' }}
+    runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:
       image: node:20-bookworm

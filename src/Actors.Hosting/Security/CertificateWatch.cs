@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using Actors.Membership;
+using Actors.Timing;
 using Akka.Actor;
 using Akka.Event;
 

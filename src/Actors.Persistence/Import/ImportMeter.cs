@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Actors.Hosting.Monitoring;
+using Actors.Timing;
 
 namespace Actors.Persistence.Import;
 

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Failover;
+using Actors.Timing;
 using Akka.Actor;
 using Akka.Cluster;
 using Tag = System.Collections.Generic.KeyValuePair<string, object?>;

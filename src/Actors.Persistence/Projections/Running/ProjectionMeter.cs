@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Actors.Timing;
 
 namespace Actors.Persistence.Projections;
 

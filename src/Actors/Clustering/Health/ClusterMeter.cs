@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json;
 using Actors.Backups;
+using Actors.Timing;
 
 namespace Actors.Clustering;
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Actors;
+namespace Actors.Timing;
 
 /// <summary>The objects that a static meter reads. Any thread may use the set, and it keeps none of them alive.</summary>
 /// <remarks>A simulation ends without stopping its actors. A plain set would keep each simulation with all its disks.</remarks>

@@ -94,8 +94,10 @@ internal sealed partial class PrimaryBackupReplica
 
     protected override void OnMismatch(Mismatch m)
     {
-        // A learner may have put its log aside, and then needs entries again that it had acknowledged. If the message was only late, some entries are sent twice.
-        if (_views.Newest.Learners.Contains(m.From) && m.Last.Index < _followers.Find(m.From)?.Match)
+        // A learner may have put its log aside, and then needs entries again that it had acknowledged.
+        // A late message proves no such thing, and each late acknowledgement after it would send another window.
+        var hasLostEntries = _followers.Find(m.From) is { } follower && m.Number > follower.Answered && m.Last.Index < follower.Match;
+        if (hasLostEntries && _views.Newest.Learners.Contains(m.From))
             _followers.Put(NewFollower(m.From));
         base.OnMismatch(m);
     }

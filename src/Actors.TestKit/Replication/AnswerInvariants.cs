@@ -37,8 +37,8 @@ internal sealed class AnswerInvariants
                 RequireSame(reply);
             else if (reply is { Kind: RequestKind.Command, Result.Outcome: Outcome.Expired } && SessionsLast)
                 RequireNotForgotten(m.From, reply);
-            else if (reply.Kind is RequestKind.StaleRead && LifeOf(m.From) is { } life)
-                OnStaleRead(life, reply);
+            else if (reply is { Kind: RequestKind.StaleRead, Result.Outcome: not Outcome.Overloaded } && LifeOf(m.From) is { } life)
+                OnStaleRead(life, reply);       // a refused read shows no state, and has no index
         }
     }
 

@@ -75,7 +75,9 @@ public sealed class ValuesTests
             var all = Enumerable.Range(0, size).ToList();
             var text = string.Join(", ", specs.Select(spec => $"{(spec.Item1 < 0 ? "" : spec.Item1)}-{(spec.Item2 < 0 ? "" : spec.Item2)}"));
             var ranges = ByteRange.Of("bytes=" + text, size);
-            if (specs.Any(spec => (spec.Item1 < 0 && spec.Item2 < 0) || (spec.Item1 >= 0 && spec.Item2 >= 0 && spec.Item2 < spec.Item1)))
+            var isUnreadable = specs.Any(spec => spec is ( < 0, < 0) || (spec is ( >= 0, >= 0) && spec.Item2 < spec.Item1));
+            var asksForEndOfEmptyBody = size == 0 && specs.Any(spec => spec is ( < 0, > 0));
+            if (isUnreadable || asksForEndOfEmptyBody)
             {
                 Assert.Null(ranges);
                 return;

@@ -86,7 +86,7 @@ public sealed class FullDiskStoryTests
         LeaveFree(story, 0.4, story.Backups.Skip(1).Take(nodes / 2).ToList());
         Assert.Equal(80, Fill(story));
 
-        // The nodes ask for the learner's place at fixed intervals, so the moment of the restart decides who is first.
+        // Each missing node asks the directory at fixed intervals to let it in. So the test restarts the healthy one at several times.
         for (var moment = 0; moment < 6; moment++)
         {
             story.Node(healthy).Crash();

@@ -19,6 +19,11 @@ internal static class ReleasedCommit
     /// <summary>Release 0.2.0, with group level 5. It added running once, named types, effect handlers and fast failover.</summary>
     public const string Fourth = "077d928";
 
+    /// <summary>Release 0.3.0, with group level 6. It added <c>AddActors</c>, the import from SQL and backups with increments.</summary>
+    public const string Fifth = "535a1a9";
+
+    public const string Latest = Fifth;
+
     private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(20);
     private static readonly string[] Sources = ["src", "config", "Directory.Build.props", "Directory.Packages.props", "README.md"];
     private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Builds = [];

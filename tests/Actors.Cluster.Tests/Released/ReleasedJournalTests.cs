@@ -35,6 +35,7 @@ public sealed class ReleasedJournalTests : IDisposable
     [InlineData(ReleasedCommit.Second)]
     [InlineData(ReleasedCommit.Third)]
     [InlineData(ReleasedCommit.Fourth)]
+    [InlineData(ReleasedCommit.Fifth)]
     public async Task A_rolling_upgrade_keeps_every_confirmed_event(string release)
     {
         var items = new List<string>();

@@ -16,6 +16,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
     [InlineData(ReleasedCommit.Second)]
     [InlineData(ReleasedCommit.Third)]
     [InlineData(ReleasedCommit.Fourth)]
+    [InlineData(ReleasedCommit.Fifth)]
     public async Task A_keyspace_is_split_during_a_rolling_upgrade_and_loses_nothing(string release) => await RealCluster.WithAsync(
         output,
         async cluster =>
@@ -45,7 +46,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
 
     [SkippableFact, Gate]
     public Task A_rolling_upgrade_from_the_latest_release_loses_nothing() =>
-        A_rolling_upgrade_under_load_loses_nothing_and_applies_nothing_twice(ReleasedCommit.Fourth, links: 0);
+        A_rolling_upgrade_under_load_loses_nothing_and_applies_nothing_twice(ReleasedCommit.Latest, links: 0);
 
     /// <param name="release">The commit that the nodes run at first.</param>
     /// <param name="links">The length of the chain; 0 for primary and backups.</param>
@@ -56,7 +57,9 @@ public class RollingUpgradeTests(ITestOutputHelper output)
     [InlineData(ReleasedCommit.Second, 5)]
     [InlineData(ReleasedCommit.Third, 0)]
     [InlineData(ReleasedCommit.Third, 5)]
+    [InlineData(ReleasedCommit.Fourth, 0)]
     [InlineData(ReleasedCommit.Fourth, 5)]
+    [InlineData(ReleasedCommit.Fifth, 5)]
     public async Task A_rolling_upgrade_under_load_loses_nothing_and_applies_nothing_twice(string release, int links)
     {
         var released = await ReleasedCommit.BuildAsync(release);

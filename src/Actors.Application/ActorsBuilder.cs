@@ -51,6 +51,9 @@ public sealed class ActorsBuilder
     /// <summary>The names of the entities, by their classes.</summary>
     internal Dictionary<Type, string> Entities { get; } = [];
 
+    /// <summary>The numbers of shards, by the names of the entities.</summary>
+    internal Dictionary<string, int> Shards { get; } = [];
+
     internal Func<GroupSettings, GroupSettings>? Journal { get; private set; }
 
     internal NamedAssemblies Assemblies { get; } = new();
@@ -70,7 +73,7 @@ public sealed class ActorsBuilder
     /// <typeparam name="TEntity">Its constructor gets the id as a <see cref="string"/>, and all else from a scope of its own.</typeparam>
     /// <param name="name">The name of the shard region.</param>
     /// <param name="options">Akka's options, such as <c>RememberEntities</c>.</param>
-    /// <param name="shards">About ten for each node that the cluster will have. To change it, stop all nodes.</param>
+    /// <param name="shards">About ten for each node that the cluster will have. To change it, stop all nodes, or the new ones end.</param>
     /// <exception cref="ConfigurationException">The class or the name is added twice.</exception>
     public ActorsBuilder AddEntity<TEntity>(string name, ShardOptions? options = null, int shards = 50) where TEntity : ActorBase
     {
@@ -78,6 +81,7 @@ public sealed class ActorsBuilder
         ArgumentOutOfRangeException.ThrowIfLessThan(shards, 1);
         if (Entities.ContainsValue(name) || !Entities.TryAdd(typeof(TEntity), name))
             throw new ConfigurationException($"the entity '{name}' appears twice: give each entity its own class and its own name");
+        Shards[name] = shards;
         Features.Add((akka, services) => EntityRegion.Add<TEntity>(akka, services, name, options ?? new ShardOptions(), shards));
         return AddNamedTypes(typeof(TEntity).Assembly);
     }
@@ -131,7 +135,11 @@ public sealed class ActorsBuilder
     public ActorsBuilder ImportFromSql(DbDataSource database, SqlImportOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(database);
-        Features.Insert(0, (akka, _) => akka.WithSqlImport(database, options));     // other features look at the plugins that it changes
+        Features.Insert(0, (akka, services) =>      // other features look at the plugins that it changes
+        {
+            if (DesignTimeTools.Of(services) is null)
+                akka.WithSqlImport(database, options);
+        });
         return this;
     }
 

@@ -13,7 +13,8 @@ namespace Actors;
 /// <summary>Makes an application a node. The section <c>Actors</c> of its settings decides which kind.</summary>
 /// <remarks>
 /// With <c>Node</c>, it is a node with a disk. With <c>Seeds</c> alone, it is a client node. With neither, it is a development node,
-/// and the start fails outside the environment <c>Development</c>.
+/// and the start fails outside the environment <c>Development</c>. A tool that only inspects the host, such as
+/// <c>dotnet ef</c> or a generator of OpenAPI documents, gets an empty node in memory.
 /// </remarks>
 public static class ActorsHosting
 {
@@ -63,6 +64,8 @@ public static class ActorsHosting
         configure?.Invoke(declared);
         AkkaCompletion.AddTo(services.AddSingleton(declared).AddSingleton(typeof(Entities<>)));
         services.AddHostedService(provider => new EntityRequests(services, provider));
+        if (DesignTimeTools.Current is { } tool)
+            services.TryAddSingleton(DesignTimeTools.NodeFor(tool));
         if (declared.FailureStatuses)
             FailureStatuses.AddTo(services);
         if (declared.HealthPath is { } path)

@@ -2,12 +2,14 @@ using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Actors.Hosting.Http;
 using Actors.Persistence;
+using Actors.Persistence.Members;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Actors;
@@ -15,7 +17,14 @@ namespace Actors;
 /// <summary>Makes the single calls of Akka.Hosting that an <see cref="ActorsBuilder"/> stands for, in the order that they need.</summary>
 internal sealed class ApplicationPlan(ActorsBuilder declared, AkkaConfigurationBuilder akka, IServiceProvider services)
 {
+    private const string PluginsInMemory = """
+        akka.persistence.journal.plugin = akka.persistence.journal.replicated
+        akka.persistence.snapshot-store.plugin = akka.persistence.snapshot-store.replicated
+        akka.cluster.sharding { journal-plugin-id = "", snapshot-plugin-id = "", remember-entities-store = eventsourced }
+        """;
+
     private readonly ILoggerFactory _loggers = services.GetRequiredService<ILoggerFactory>();
+    private readonly string? _tool = DesignTimeTools.Of(services);
 
     public void Complete(IConfiguration configuration)
     {
@@ -24,6 +33,8 @@ internal sealed class ApplicationPlan(ActorsBuilder declared, AkkaConfigurationB
         akka.AddHocon(settings, HoconAddMode.Prepend);
         declared.AkkaSteps.ForEach(step => step(akka, services));
         akka.AddHocon(settings, HoconAddMode.Prepend);
+        if (_tool is not null)
+            akka.AddHocon(PluginsInMemory, HoconAddMode.Prepend);
         AkkaCompletion.StartFirst(akka, AddAll);
     }
 
@@ -53,8 +64,8 @@ internal sealed class ApplicationPlan(ActorsBuilder declared, AkkaConfigurationB
         else if (declared.Entities.Values.FirstOrDefault() is { } entity)
             throw new ConfigurationException($"actors.address is missing: the entity '{entity}' needs an Akka cluster, and so an address");
 
-        declared.Features.ForEach(add => add(akka, services));
-        if (kind is not NodeKind.Client)
+        AddFeatures(mayHavePeers: choice.HasCluster && kind is not NodeKind.Test);
+        if (kind is not NodeKind.Client && _tool is null)
             declared.EffectHandlers.ForEach(add => add(akka));
         akka.AddStartup((system, _) => LogStart(system, kind));
     }
@@ -77,9 +88,28 @@ internal sealed class ApplicationPlan(ActorsBuilder declared, AkkaConfigurationB
             akka.WithAkkaClusterReadinessCheck();
     }
 
+    private void AddFeatures(bool mayHavePeers)
+    {
+        var needsGuard = mayHavePeers && declared.Shards.Count > 0;
+        var guard = needsGuard ? new ShardCountGuard(declared.Shards, services.GetService<IHostApplicationLifetime>()) : null;
+        if (guard is not null)
+            akka.AddSetup(guard).WithActors((system, _) => guard.Hold(system));
+        declared.Features.ForEach(add => add(akka, services));
+        if (!mayHavePeers)
+            return;
+        akka.WithHealthCheck("entities", (system, _, _) => Task.FromResult(EntityHealth.Of(system).Check()), tags: ["replication"]);
+        akka.WithActors((system, _) =>
+        {
+            guard?.Start(system);
+            EntityHealth.Of(system).Start();
+        });
+    }
+
     private void LogStart(ActorSystem system, NodeKind kind)
     {
         var log = _loggers.CreateLogger("Actors");
+        if (_tool is not null && log.IsEnabled(LogLevel.Information))
+            log.LogInformation("{Tool} runs this host, so its node is empty and in memory", _tool);
         if (kind is NodeKind.Test || !log.IsEnabled(LogLevel.Information))
             return;
         if (kind is NodeKind.Client)

@@ -2,6 +2,7 @@ using Actors.Hosting.Journals;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
+using Actors.Persistence.Members;
 using Actors.Persistence.Monitoring;
 using Actors.Replication;
 using Actors.Timing;
@@ -58,6 +59,11 @@ public static class PersistenceHosting
             .AddSetup(new GroupSetup<JournalMachine>(group))
             .AddSetup(new JournalViews(JournalView.AllOf, () => new JournalMachine()))
             .AddSetup(new MemberReporter(MemberMonitor.ReportAsync, system => SqlImports.Of(system).Report()))
+            .AddStartup((system, _) =>
+            {
+                if (MemberMonitor.IsMember(system))
+                    StandbyCoordinators.Of(system).Start();
+            })
             .WithActors((system, registry) =>
             {
                 plugins.CheckAndLog(system);

@@ -4,6 +4,9 @@ namespace Actors.Hosting;
 /// <param name="Transport">The name of the class that stands in for the transport of Akka.Remote.</param>
 internal sealed record InMemoryNode(NodeStore Store, string Transport)
 {
+    /// <summary>The name of one of the <see cref="DesignTimeTools"/>; null in a test.</summary>
+    public string? Tool { get; init; }
+
     /// <summary>Overrides all of the application's HOCON that would need a network or other members.</summary>
     public string Hocon => $$"""
         akka.remote.dot-netty.tcp {

@@ -20,7 +20,10 @@ internal sealed record ProcessReport(ProcessUsage Usage, bool IsClient, MemberRe
         [.. sql.Plugins, .. sql.Imports, .. sql.Imports.SelectMany(import => import?.Lines ?? [])];
 
     private static IEnumerable<object?> Items(MemberReport member) =>
-        [.. member.Regions, .. member.Failover?.Leases ?? [], .. member.Failover?.Evictions ?? []];
+    [
+        .. member.Regions, .. member.Failover?.Leases ?? [], .. member.Failover?.Evictions ?? [],
+        .. member.Program?.TypeNames ?? [], .. member.Program?.Entities ?? [],
+    ];
 }
 
 /// <param name="ProcessorSeconds">The processor time of all threads since the start.</param>
@@ -29,7 +32,11 @@ internal sealed record ProcessUsage(double ProcessorSeconds, double UptimeSecond
 
 /// <param name="Run">See <see cref="MemberNames.RunOf"/>.</param>
 /// <param name="Failover">Null without fast failover.</param>
-internal sealed record MemberReport(string Run, IReadOnlyList<RegionCount> Regions, FailoverReport? Failover);
+internal sealed record MemberReport(string Run, IReadOnlyList<RegionCount> Regions, FailoverReport? Failover)
+{
+    /// <summary>Null before 0.4.0.</summary>
+    public ProgramReport? Program { get; init; }
+}
 
 /// <summary>The shards of one shard region on one member, and the entities that live in them.</summary>
 internal sealed record RegionCount(string Name, int Shards, int Entities);

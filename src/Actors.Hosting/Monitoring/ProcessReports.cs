@@ -35,22 +35,29 @@ internal static class ProcessReports
     }
 
     /// <summary>Null when the process does not answer, or has a version without reports.</summary>
-    public static async Task<ProcessReport?> AskAsync(ActorSystem system, Address address)
+    public static async Task<ProcessReport?> AskAsync(ActorSystem system, Address address) =>
+        (await TryAskAsync(system, address).ConfigureAwait(false)).Report;
+
+    /// <summary>A version without reports answers, but has none.</summary>
+    public static async Task<(bool HasAnswered, ProcessReport? Report)> TryAskAsync(ActorSystem system, Address address)
     {
         var provider = ((ExtendedActorSystem)system).Provider;
         if (address == provider.DefaultAddress)
-            return await OwnAsync(system).ConfigureAwait(false);
+            return (HasAnswered: true, await OwnAsync(system).ConfigureAwait(false));
         var responder = provider.ResolveActorRef(new RootActorPath(address) / "user" / ActorName);
         using var limit = new CancellationTokenSource(Timeout);
         try
         {
             // An older version answers this at once. The request itself would cost a timeout here, and a dead letter there.
             var identity = await responder.Ask<ActorIdentity>(new Identify(null), limit.Token).ConfigureAwait(false);
-            return identity.Subject is null ? null : Unpack(await responder.Ask<byte[]>(Request, limit.Token).ConfigureAwait(false));
+            if (identity.Subject is null)
+                return (HasAnswered: true, Report: null);
+            var report = Unpack(await responder.Ask<byte[]>(Request, limit.Token).ConfigureAwait(false));
+            return (HasAnswered: report is not null, report);
         }
         catch (Exception e) when (e is OperationCanceledException or AskTimeoutException or ArgumentException)
         {
-            return null;
+            return (HasAnswered: false, Report: null);
         }
     }
 

@@ -12,6 +12,9 @@ namespace Actors.Hosting.NamedTypes;
 /// <remarks>Each failure is a <see cref="SerializationException"/>, for which Akka.Remote drops only the message.</remarks>
 internal sealed class NamedTypeSerializer : SerializerWithStringManifest
 {
+    /// <summary>Stored events have this number, so it stays.</summary>
+    public const int Id = 1650;
+
     private const int MaxShownName = 100;
 
     private readonly FrozenDictionary<string, NamedType> _byName;
@@ -37,8 +40,7 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
         _byName = byType.Values.ToFrozenDictionary(type => type.Name);
     }
 
-    /// <summary>Stored events have this number, so it stays.</summary>
-    public override int Identifier => 1650;
+    public override int Identifier => Id;
 
     public override string Manifest(object o) =>
         _byType.GetValueOrDefault(o.GetType())?.Name ?? throw new SerializationException(Unlisted(o.GetType()).Text);

@@ -1,5 +1,6 @@
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Failover;
+using Actors.Persistence.Members;
 using Akka.Actor;
 using Akka.Cluster;
 
@@ -22,8 +23,12 @@ internal sealed class MemberMonitor(ActorSystem system) : IExtension
         if (!IsMember(system))
             return null;
         var monitor = Of(system);
-        var regions = await monitor.Regions.CountAsync().ConfigureAwait(false);
-        return new MemberReport(MemberNames.RunOf(Cluster.Get(system).SelfUniqueAddress), regions, monitor.Failover?.Report());
+        var program = MemberPrograms.Of(system).Own;
+        var regions = program.IsAdmitted ? await monitor.Regions.CountAsync().ConfigureAwait(false) : [];      // a held region is silent
+        return new MemberReport(MemberNames.RunOf(Cluster.Get(system).SelfUniqueAddress), regions, monitor.Failover?.Report())
+        {
+            Program = program,
+        };
     }
 
     private sealed class Id : ExtensionIdProvider<MemberMonitor>

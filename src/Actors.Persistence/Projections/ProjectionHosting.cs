@@ -84,6 +84,8 @@ public static class ProjectionHosting
 
         public IReplicatedGroup Control => GroupOf<ProjectionControl>(ProjectionControl.Group.Value);
 
+        private IServiceProvider Services => DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
+
         public static Projections Of(ActorSystem system) => system.WithExtension<Projections, Id>();
 
         public IReplicatedGroup GroupOf<T>(string name)
@@ -120,11 +122,14 @@ public static class ProjectionHosting
                 KeepsDeletedEventsFor = plugins.KeepsDeletedEventsFor(source.Plugin),
                 NewsOf = journals.NewsOf,
                 Decode = new EventDecoder(system, source.Plugin).Decode,
+                SkipObstacle = unreadable => SkipGuard.Obstacle(system, unreadable.TypeName),
                 Time = _host.Node.Time,
                 Random = Random.Shared,
                 Log = Logging.GetLogger(system, typeof(T)),
             }, journals.Jobs);
             _started[name] = worker.Parts;
+            if (projection is not IStateMachine && DesignTimeTools.Of(Services) is not null)
+                return;     // it would write to the real database
             worker.Start();
             _host.Projections?.Add(name);
             ProjectionMeter.Observe(worker, journals.Jobs.Stopping);
@@ -143,8 +148,7 @@ public static class ProjectionHosting
                 $"group '{id}' has the state machine {other.Name}, but a projection needs it for {typeof(T).Name}: rename one"),
         };
 
-        public T Create<T>() =>
-            ActivatorUtilities.CreateInstance<T>(DependencyResolver.For(system).Resolver.GetService<IServiceProvider>());
+        public T Create<T>() => ActivatorUtilities.CreateInstance<T>(Services);
 
         private sealed class Id : ExtensionIdProvider<Projections>
         {

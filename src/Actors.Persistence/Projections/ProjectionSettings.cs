@@ -12,6 +12,7 @@ public enum OnFailure
     Stop = 0,
 
     /// <summary>The event is left out, logged and counted.</summary>
+    /// <remarks>An unreadable event waits while the program of another member could read it, as during a roll-out.</remarks>
     Skip = 1,
 
     /// <summary>Its slice stops before the event, and tries it again on each node in turn. The pauses grow to ten minutes.</summary>

@@ -1,5 +1,7 @@
 using System.Globalization;
+using Actors.Hosting.NamedTypes;
 using Actors.Hosting.Projections;
+using Actors.Wire;
 using Akka.Persistence.Query;
 
 namespace Actors.Persistence.Projections;
@@ -28,6 +30,21 @@ internal sealed class PendingEvent(StoredEvent stored, ReadOnlyMemory<byte> cont
 
     /// <summary>The wall clock of the node that wrote it, in ticks.</summary>
     public long Timestamp => PayloadCodec.TimestampOf(content);
+
+    /// <summary>True after the event was decoded or skipped.</summary>
+    public bool IsReadable => _envelopes is not null;
+
+    /// <summary>The declared name of its type; null when another serializer has written it.</summary>
+    public string? TypeName
+    {
+        get
+        {
+            var reader = new ByteReader(content);
+            PayloadCodec.ReadEventHeader(ref reader);
+            var (serializer, manifest) = PayloadCodec.ReadPayloadHeader(ref reader);
+            return serializer == NamedTypeSerializer.Id ? manifest : null;
+        }
+    }
 
     /// <summary>Decodes the event while earlier ones are being committed.</summary>
     public void Prepare()

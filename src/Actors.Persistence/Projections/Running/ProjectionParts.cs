@@ -33,6 +33,9 @@ internal sealed record ProjectionParts
 
     public required DecodeEvent Decode { get; init; }
 
+    /// <summary>Says why an unreadable event must not be skipped now, or gives null.</summary>
+    public Func<PendingEvent, string?> SkipObstacle { get; init; } = _ => null;
+
     public required TimeProvider Time { get; init; }
 
     public required Random Random { get; init; }

@@ -199,6 +199,14 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
     private async Task<bool> MayContinueAsync(PendingEvent failed, Exception cause, int retries)
     {
         var (settings, line) = (parts.Settings, _error = Line($"{failed} has failed: {InnermostMessage(cause)}"));
+        failed.Prepare();
+        var wouldSkipUnread = settings.OnFailure is OnFailure.Skip && !failed.IsReadable;
+        if (wouldSkipUnread && parts.SkipObstacle(failed) is { } obstacle)
+        {
+            // As with each setback, the slice soon moves to another node.
+            throw new OperationFailedException(Outcome.Unavailable, $"{failed} is unreadable here, and is not skipped while {obstacle}");
+        }
+
         ProjectionMeter.Count(ProjectionMeter.Failures, parts, 1);
         if (retries < settings.Retries)
         {

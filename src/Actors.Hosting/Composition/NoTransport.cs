@@ -2,12 +2,12 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote.Transport;
 
-namespace Actors.TestKit;
+namespace Actors.Hosting;
 
 /// <summary>Gives Akka.Remote an address without a socket. That is enough for an Akka cluster with one member.</summary>
 internal sealed class NoTransport : Transport
 {
-    public static readonly string ClassName = $"{typeof(NoTransport).FullName}, Actors.TestKit";
+    public static readonly string ClassName = $"{typeof(NoTransport).FullName}, Actors.Hosting";
     public static readonly string Hocon = $"akka.remote.dot-netty.tcp.transport-class = \"{ClassName}\"";
 
     public NoTransport(ActorSystem system, Config config) =>
@@ -19,7 +19,7 @@ internal sealed class NoTransport : Transport
     public override bool IsResponsibleFor(Address remote) => true;
 
     public override Task<AssociationHandle> Associate(Address remoteAddress) =>
-        Task.FromException<AssociationHandle>(new InvalidAssociationException($"a fixture has no network to reach {remoteAddress}"));
+        Task.FromException<AssociationHandle>(new InvalidAssociationException($"a node in memory has no network to reach {remoteAddress}"));
 
     public override Task<bool> Shutdown() => Task.FromResult(true);
 }

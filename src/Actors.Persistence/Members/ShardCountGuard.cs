@@ -1,0 +1,101 @@
+using Actors.Hosting;
+using Actors.Hosting.Monitoring;
+using Actors.Timing;
+using Akka;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Cluster;
+using Akka.Event;
+using Microsoft.Extensions.Hosting;
+
+namespace Actors.Persistence.Members;
+
+/// <summary>Carries the <see cref="ShardCountPolicy"/> out: it holds the regions, and then resumes them or ends the process.</summary>
+/// <param name="shards">The numbers of shards, by the names of the regions.</param>
+internal sealed class ShardCountGuard(IReadOnlyDictionary<string, int> shards, IHostApplicationLifetime? host) : Setup
+{
+    private static readonly TimeSpan HeldInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan AdmittedInterval = TimeSpan.FromSeconds(1);
+
+    private readonly List<RegionHold> _holds = [];
+    private volatile EntityReport[] _entities = [.. shards.Select(each => new EntityReport(each.Key, each.Value, Coordinator: null))];
+    private volatile string? _obstacle = "this process has not joined the Akka cluster";
+    private volatile string? _refusal;
+
+    public IReadOnlyList<EntityReport> Entities => _entities;
+
+    public bool IsAdmitted => _obstacle is null;
+
+    /// <summary>Why the regions wait; null when they work.</summary>
+    public string? Obstacle => _obstacle;
+
+    /// <summary>Why this process ends; usually null.</summary>
+    public string? Refusal => _refusal;
+
+    /// <summary>Null in a program without entities.</summary>
+    public static ShardCountGuard? Find(ActorSystem system) =>
+        system.Settings.Setup.Get<ShardCountGuard>() is { HasValue: true, Value: var guard } ? guard : null;
+
+    /// <summary>Call it before the regions start.</summary>
+    public void Hold(ActorSystem system)
+    {
+        var regions = RegionHolds.Of(system);
+        if (!regions.IsPossible)
+            system.Log.Warning("with this version of Akka, entities start before the numbers of shards are compared: use an earlier one");
+        _holds.AddRange(_entities.Select(entity => regions.Hold(entity.Name)));
+
+        // A held region would not answer the request to hand its shards over.
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "stop-held-regions", () =>
+        {
+            _holds.ForEach(hold => hold.StopIfHeld());
+            return Task.FromResult(Done.Instance);
+        });
+    }
+
+    /// <summary>Call it after the regions have started.</summary>
+    public void Start(ActorSystem system) =>
+        IHostedNode.Of(system).Node.Jobs.Start("compare the numbers of shards", stop => RunAsync(system, stop));
+
+    private async Task RunAsync(ActorSystem system, CancellationToken stop)
+    {
+        var settings = await Task.WhenAll(_holds.Select(hold => hold.Settings)).WaitAsync(stop).ConfigureAwait(false);
+        _entities = [.. _entities.Zip(settings, (entity, own) => entity with { Coordinator = CoordinatorSettings.ReportOf(system, own) })];
+
+        var (cluster, programs) = (Cluster.Get(system), MemberPrograms.Of(system));
+        while (cluster.SelfMember.Status is MemberStatus.Removed)
+            await Task.Delay(HeldInterval, stop).ConfigureAwait(false);
+        var joinedAt = SystemClock.Instance.Elapsed;
+        while (cluster.SelfMember.Status is var status and (MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up))
+        {
+            var (own, peers) = (programs.Own, programs.Peers());
+            if (ShardCountPolicy.Refusal(own, peers) is { } refusal)
+            {
+                Refuse(cluster, refusal);
+                return;
+            }
+
+            if (!IsAdmitted)
+            {
+                var waited = SystemClock.Instance.Elapsed - joinedAt;
+                _obstacle = ShardCountPolicy.Obstacle(own, peers, isUp: status is not MemberStatus.Joining, waited);
+                if (IsAdmitted)
+                    _holds.ForEach(hold => hold.Resume());
+            }
+
+            await Task.Delay(IsAdmitted ? AdmittedInterval : HeldInterval, stop).ConfigureAwait(false);
+        }
+    }
+
+    private void Refuse(Cluster cluster, string refusal)
+    {
+        _refusal = refusal;
+        cluster.Leave(cluster.SelfAddress);
+        Logging.GetLogger(cluster.System, typeof(ShardCountGuard)).Error("this process is refused, and ends: {0}", refusal);
+        host?.ApplicationStopped.Register(() =>
+        {
+            Console.Error.WriteLine(refusal);
+            Environment.ExitCode = 1;
+        });
+        host?.ApplicationStarted.Register(host.StopApplication);
+    }
+}

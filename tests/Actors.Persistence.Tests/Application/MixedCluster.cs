@@ -1,0 +1,58 @@
+using Akka.Cluster;
+using Akka.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Actors.Persistence.Tests.Application;
+
+/// <summary>One node with a disk and some client nodes in one Akka cluster. Each has its own program.</summary>
+internal sealed class MixedCluster : IAsyncDisposable
+{
+    // On a busy machine, a member could lose its lease. The other settings only save time.
+    private const string Hocon = """
+        akka.actor.ask-timeout = 60 s
+        akka.cluster { fast-failover.timeout = 60 s, gossip-interval = 200 ms, leader-actions-interval = 200 ms }
+        akka.cluster.periodic-tasks-initial-delay = 100 ms
+        akka.cluster { singleton.hand-over-retry-interval = 200 ms, sharding.retry-interval = 500 ms }
+        """;
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("actors-mixed-").FullName;
+    private readonly int[] _seed = Ports.Free(1);
+    private readonly List<DiaryApp> _apps = [];
+
+    public static Task UpAsync(DiaryApp app) =>
+        Eventually.TrueAsync("the member is up", () => app.Cluster.SelfMember.Status is MemberStatus.Up);
+
+    public static async Task<HealthReportEntry> HealthAsync(DiaryApp app, string check = "entities") =>
+        (await app.Get<HealthCheckService>().CheckHealthAsync(each => each.Name == check)).Entries[check];
+
+    public static Task HealthIsAsync(DiaryApp app, HealthStatus status) =>
+        Eventually.TrueAsync($"the entities are {status}", async () => (await HealthAsync(app)).Status == status);
+
+    public Task<DiaryApp> StartNodeAsync(Action<ActorsBuilder> declare) =>
+        StartAsync(DiaryApp.NodeSettings(0, _seed, _folder), declare, "");
+
+    public Task<DiaryApp> StartClientAsync(Action<ActorsBuilder> declare, string hocon = "") =>
+        StartAsync([.. DiaryApp.SeedsAt(_seed), $"Actors:Address=127.0.0.1:{Ports.Free()}"], declare, hocon);
+
+    public async Task StopAsync(DiaryApp app)
+    {
+        _apps.Remove(app);
+        await app.DisposeAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_apps.Skip(1).Select(client => client.DisposeAsync().AsTask()));
+        await Task.WhenAll(_apps.Take(1).Select(node => node.DisposeAsync().AsTask()));
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private async Task<DiaryApp> StartAsync(string[] settings, Action<ActorsBuilder> declare, string hocon)
+    {
+        var app = new DiaryApp("Production", settings, builder => builder.AddActors("diary", all =>
+            declare(all.ConfigureAkka(akka => akka.AddHocon($"{Hocon}\n{hocon}", HoconAddMode.Prepend)))));
+        _apps.Add(app);
+        await Task.Run(app.StartAsync);
+        return app;
+    }
+}

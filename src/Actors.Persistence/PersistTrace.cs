@@ -31,10 +31,10 @@ public static class PersistTrace
     }
 
     /// <summary>Runs a write. If its events have traces, it gets a span in the first one, with links to the others.</summary>
-    internal static Task RunAsync(WriteMessages request, Func<WriteMessages, Task> write) =>
-        Source.HasListeners() ? TraceAsync(request, write) : write(request);
+    internal static Task RunAsync<TState>(WriteMessages request, Func<TState, Task> write, TState state) =>
+        Source.HasListeners() ? TraceAsync(request, write, state) : write(state);
 
-    private static async Task TraceAsync(WriteMessages request, Func<WriteMessages, Task> write)
+    private static async Task TraceAsync<TState>(WriteMessages request, Func<TState, Task> write, TState state)
     {
         var parents = TakeParents(request);
         var links = parents.Skip(1).Take(Tracing.MaxPerMessage).Select(other => new ActivityLink(other));
@@ -43,7 +43,7 @@ public static class PersistTrace
             : null;
         try
         {
-            await write(request).ConfigureAwait(false);
+            await write(state).ConfigureAwait(false);
         }
         catch (Exception)
         {

@@ -20,7 +20,10 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     private readonly PayloadCodec _codec;
     private readonly PendingChanges _pending = new();
     private readonly WriteReplies _replies = new(Context.Self);
-    private readonly Func<WriteMessages, Task> _write;
+    private readonly Func<EncodedWrite, Task> _write;
+
+    /// <summary>An event adapter need not be thread-safe, because Akka's journals call it from one actor.</summary>
+    private readonly Lock _adapting = new();
 
     /// <summary>For writes. Null unless the settings let a circuit breaker act before the journal's own time-out.</summary>
     private readonly CircuitBreaker? _breaker;
@@ -36,12 +39,13 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     {
         ArgumentNullException.ThrowIfNull(config);
         (_data, _codec) = PersistenceGroups.Of(Context.System).Open(Self, config);
-        _write = AdaptAndWriteAsync;
+        _write = StartWrite;
         var maxFailures = config.GetInt("circuit-breaker.max-failures");
         var callTimeout = config.GetTimeSpan("circuit-breaker.call-timeout");
         if (maxFailures < int.MaxValue || callTimeout < config.GetTimeSpan("timeout"))
             _breaker = new(Context.System.Scheduler, maxFailures, callTimeout, config.GetTimeSpan("circuit-breaker.reset-timeout"));
         _recoversDirectly = _breaker is null && !CanPublish && config.GetString("replay-filter.mode") == "off";
+        EncodingQueue.Install(Context, message => message is WriteMessages request ? AdaptAndEncode(request) : message);
     }
 
     /// <summary>Healthy while each group of the journal commits a command.</summary>
@@ -69,7 +73,7 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     /// <inheritdoc/>
     protected override async Task<IImmutableList<Exception>> WriteMessagesAsync(IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
     {
-        await WriteAsync(messages).ConfigureAwait(false);
+        await WriteAsync(Encode(messages)).ConfigureAwait(false);
         return null!;       // no event was rejected
     }
 
@@ -83,11 +87,14 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     {
         switch (message)
         {
-            case WriteMessages request: _ = _replies.SendAsync(request, PersistTrace.RunAsync(request, _write)); return true;
+            case EncodedWrite write: Serve(write); return true;
+            case WriteMessages request: Serve(AdaptAndEncode(request)); return true;      // it came before the constructor
             case ReplayMessages request when _recoversDirectly: _ = RecoverAsync(request); return true;
             default: return base.AroundReceive(receive, message);
         }
     }
+
+    private void Serve(EncodedWrite write) => _ = _replies.SendAsync(write.Request, PersistTrace.RunAsync(write.Request, _write, write));
 
     private async Task RecoverAsync(ReplayMessages request)
     {
@@ -118,20 +125,32 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
         return recovery.Highest;
     }
 
-    private Task AdaptAndWriteAsync(WriteMessages request)
+    private EncodedWrite AdaptAndEncode(WriteMessages request)
     {
         try
         {
-            var adapted = PreparePersistentBatch(request.Messages).ToList();
+            List<AtomicWrite> adapted;
+            lock (_adapting)
+                adapted = [.. PreparePersistentBatch(request.Messages)];
             if (request.ActorInstanceId == PluginClient.CopyInstance)
                 adapted = [.. adapted.Zip(request.Messages.OfType<AtomicWrite>(), WithTimesOf)];
-            return _breaker?.WithCircuitBreaker(_ => WriteAsync(adapted)) ?? WriteAsync(adapted);
+            return new EncodedWrite(request, Encode(adapted), Failure: null);
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e)
         {
-            return Task.FromException(e);
+            return new EncodedWrite(request, Batch: default, e);
         }
     }
+
+    private Task StartWrite(EncodedWrite write)
+    {
+        if (write.Failure is not null)
+            return Task.FromException(write.Failure);
+        return _breaker is null ? WriteAsync(write.Batch) : WriteWithBreakerAsync(_breaker, write.Batch);
+    }
+
+    private async Task WriteWithBreakerAsync(CircuitBreaker breaker, EncodedBatch batch) =>
+        await breaker.WithCircuitBreaker(_ => WriteAsync(batch)).ConfigureAwait(false);
 
     /// <summary>Akka drops the time of an event before it adapts it. A copy must keep it.</summary>
     private static AtomicWrite WithTimesOf(AtomicWrite adapted, AtomicWrite original) => new(
@@ -139,7 +158,7 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
         .Zip((IEnumerable<IPersistentRepresentation>)original.Payload, (each, source) => each.WithTimestamp(source.Timestamp))
         .ToImmutableList());
 
-    private async Task WriteAsync(IEnumerable<AtomicWrite> messages)
+    private EncodedBatch Encode(IEnumerable<AtomicWrite> messages)
     {
         var (id, first, encoded) = ("", 0L, new List<(ReadOnlyMemory<byte>, IReadOnlyList<string>)>(1));
         foreach (var write in messages)
@@ -155,6 +174,13 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
                         + $"of '{id}' in one request, so nothing was stored"));
             }
         }
+
+        return new EncodedBatch(id, first, encoded);
+    }
+
+    private async Task WriteAsync(EncodedBatch batch)
+    {
+        var (id, first, encoded) = batch;
 
         // A request without events only keeps the order of what the actor has deferred.
         if (encoded.Count > 0)
@@ -200,4 +226,9 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
             throw PayloadCodec.Unreadable($"event {stored.Number} of '{stored.Id}'", e);
         }
     }
+
+    /// <summary>The bytes and the tags of consecutive events of one id.</summary>
+    private readonly record struct EncodedBatch(string Id, long First, List<(ReadOnlyMemory<byte>, IReadOnlyList<string>)> Events);
+
+    private sealed record EncodedWrite(WriteMessages Request, EncodedBatch Batch, Exception? Failure);
 }

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
@@ -15,6 +16,7 @@ public sealed class ReplicatedSnapshotStore : SnapshotStore
     {
         ArgumentNullException.ThrowIfNull(config);
         (_data, _codec) = PersistenceGroups.Of(Context.System).Open(Self, config);
+        EncodingQueue.Install(Context, EncodeIfSave);
     }
 
     /// <summary>Healthy while each group of the snapshot store commits a command.</summary>
@@ -40,7 +42,8 @@ public sealed class ReplicatedSnapshotStore : SnapshotStore
     protected override async Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(metadata);
-        var content = _codec.Encode(snapshot);
+        var (content, failure) = snapshot as EncodedSnapshot ?? Encode(snapshot);
+        failure?.Throw();
         var journal = await _data.WriterAsync(metadata.PersistenceId).ConfigureAwait(false);
         await journal.SaveSnapshotAsync(metadata.PersistenceId, metadata.SequenceNr, metadata.Timestamp, content).ConfigureAwait(false);
     }
@@ -62,6 +65,21 @@ public sealed class ReplicatedSnapshotStore : SnapshotStore
         await journal.DeleteSnapshotsAsync(id, range).ConfigureAwait(false);
     }
 
+    private object EncodeIfSave(object message) =>
+        message is SaveSnapshot save ? new SaveSnapshot(save.Metadata, Encode(save.Snapshot)) : message;
+
+    private EncodedSnapshot Encode(object snapshot)
+    {
+        try
+        {
+            return new EncodedSnapshot(_codec.Encode(snapshot), Failure: null);
+        }
+        catch (Exception e)
+        {
+            return new EncodedSnapshot(Content: default, ExceptionDispatchInfo.Capture(e));
+        }
+    }
+
     private object Decode(SnapshotMetadata metadata, ReadOnlyMemory<byte> content)
     {
         try
@@ -75,4 +93,6 @@ public sealed class ReplicatedSnapshotStore : SnapshotStore
     }
 
     private static SnapshotRange RangeOf(SnapshotSelectionCriteria criteria) => new(criteria.MinSequenceNr, criteria.MaxSequenceNr, criteria.MinTimestamp ?? DateTime.MinValue, criteria.MaxTimeStamp);
+
+    private sealed record EncodedSnapshot(ReadOnlyMemory<byte> Content, ExceptionDispatchInfo? Failure);
 }

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Akka.Actor;
 using Akka.Dispatch;
 
@@ -7,9 +6,6 @@ namespace Actors.Persistence.Failover;
 /// <summary>Sees each new actor before its first message. It puts a gate before any other mailbox, and starts the repeaters.</summary>
 internal sealed class FailoverPlugin(ActorSystem system, Gates gates) : ActorProducerPluginBase
 {
-    private static readonly FieldInfo? Queue =
-        typeof(Mailbox).GetField($"<{nameof(Mailbox.MessageQueue)}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic);
-
     private readonly string _guardian = ActorTree.GuardianOfSharding(system);
 
     /// <summary>False when this version of Akka lacks a part that a repeater needs.</summary>
@@ -38,7 +34,7 @@ internal sealed class FailoverPlugin(ActorSystem system, Gates gates) : ActorPro
     {
         var gate = ActorTree.GateOf(self, gates);
         if (gate is not null)
-            Queue?.SetValue(mailbox, new GatedQueue(self, gate, mailbox.MessageQueue));
+            MailboxQueues.Replace(mailbox, new GatedQueue(self, gate, mailbox.MessageQueue));
         if (mailbox.MessageQueue is GatedQueue || IsAkkas(actor))
             return;
 

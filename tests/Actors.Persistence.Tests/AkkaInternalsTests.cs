@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Hosting;
 using Actors.Hosting.Connections;
+using Actors.Hosting.Monitoring;
 using Actors.Persistence.Failover;
 using Actors.TestKit;
 using Actors.Timing;
@@ -70,6 +71,53 @@ public sealed class AkkaInternalsTests
 
         await new Poller(Patience).UntilAsync(() => cluster.SelfMember.Status is MemberStatus.Up);
         await system.ActorSelection("/system/cluster/heartbeatReceiver").ResolveOne(Patience);
+    }
+
+    // Only the newcomer gossips by itself. Its contact does so once, when it downs itself.
+    [Fact, Gate]
+    public async Task A_newcomer_sees_which_earlier_members_know_it()
+    {
+        const string NoGossip = "akka.cluster.gossip-interval = 1 h";
+        using ActorSystem first = Start($"{NoGossip}\n{Loopback()}"), second = Start($"{NoGossip}\n{Loopback()}");
+        using var third = (ExtendedActorSystem)Start(Loopback());
+        var (contact, other) = await JoinAsync(first, second);
+        var members = new AkkaMembers(third, journal: default, new PortProbes(jobs: null!, matters: _ => false, onRefusal: () => { }));
+        members.Subscribe();
+
+        AkkaCluster.Get(third).Join(contact.SelfAddress);
+        await new Poller(Patience).UntilAsync(() => AckOf(contact) is JoinAck.Given);
+        Assert.Equal((JoinAck.Missing, JoinAck.NotNeeded), (AckOf(other), members.All[members.Self].Ack));
+        contact.Down(contact.SelfAddress);
+
+        await new Poller(Patience).UntilAsync(() =>
+        {
+            members.RefreshAcks();
+            return AckOf(other) is JoinAck.Given;
+        });
+
+        JoinAck AckOf(AkkaCluster member) => members.All.GetValueOrDefault(MemberNames.RunOf(member.SelfUniqueAddress)).Ack;
+    }
+
+    [Theory, Gate]
+    [InlineData("min-nr-of-members = 1", false)]
+    [InlineData("min-nr-of-members = 2", true)]
+    [InlineData("role.web.min-nr-of-members = 1", true)]
+    public async Task A_member_sees_that_too_few_have_joined(string setting, bool waits)
+    {
+        using var system = (ExtendedActorSystem)Start($"{NoTransport.Hocon}\nakka.cluster.{setting}");
+        var members = new AkkaMembers(system, journal: default, new PortProbes(jobs: null!, matters: _ => false, onRefusal: () => { }));
+        var joined = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        members.Published += _ =>
+        {
+            if (members.All.Count > 0)
+                joined.TrySetResult();
+        };
+        members.Subscribe();
+
+        AkkaCluster.Get(system).Join(AkkaCluster.Get(system).SelfAddress);
+        await joined.Task.WaitAsync(Patience);
+
+        Assert.Equal(waits, members.WaitsForOthers);
     }
 
     [Fact, Gate]

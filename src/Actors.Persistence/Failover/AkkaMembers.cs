@@ -20,8 +20,11 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, P
 
     private readonly Cluster _cluster = Cluster.Get(system);
     private readonly HashSet<UniqueAddress> _unreachable = [];
+    private readonly JoinAcks _acks = new(MemberNames.RunOf(Cluster.Get(system).SelfUniqueAddress));
     private volatile ImmutableDictionary<string, Member> _members = ImmutableDictionary<string, Member>.Empty;
     private volatile Dictionary<string, SeenMember> _all = [];
+    private volatile bool _waitsForOthers;
+    private bool _hasFirstState;
 
     /// <summary>See <see cref="LeaseRenewer.OnDropped"/>.</summary>
     public event Action<string, bool, bool>? Dropped;
@@ -40,11 +43,15 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, P
 
     public ReplicaPlacement Placement { get; } = new(() => IHostedNode.Of(system).Node.Metadata);
 
-    public bool HoldsJournal => Placement.HaveQuorum(journal, All.Keys);
+    public TimeSpan GossipInterval => new(Math.Max(_cluster.Settings.GossipInterval.Ticks, _cluster.Settings.LeaderActionsInterval.Ticks));
+
+    public bool WaitsForOthers => _waitsForOthers;
 
     public static Address AddressOf(string run) => Address.Parse(run[..run.LastIndexOf('#')]);
 
     public Member? Find(string run) => _members.GetValueOrDefault(run);
+
+    public bool AreJournalQuorum(IEnumerable<string> runs) => Placement.HaveQuorum(journal, runs);
 
     public bool IsUnheard(string run) => Find(run) is { } member && !_cluster.FailureDetector.IsAvailable(member.Address);
 
@@ -64,6 +71,13 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, P
             system.EventStream.Subscribe(this, type);
     }
 
+    /// <summary>Call it regularly. No public event tells who has seen the gossip.</summary>
+    public void RefreshAcks()
+    {
+        if (All.Values.Any(member => member.Ack is JoinAck.Missing))
+            _cluster.SendCurrentClusterState(this);
+    }
+
     protected override void TellInternal(object message, IActorRef sender)
     {
         switch (message)
@@ -71,12 +85,20 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, P
             case AssociationEvent failure:
                 probes.Start(failure.RemoteAddress);
                 return;
+            case ClusterEvent.CurrentClusterState state when _hasFirstState:
+                _acks.Note(state);
+                UpdateView();
+                return;
             case ClusterEvent.CurrentClusterState state:
+                _hasFirstState = true;
+                _acks.Note(state);
                 _unreachable.UnionWith(state.Unreachable.Select(member => member.UniqueAddress));
                 Update(state.Members);
                 break;
             case ClusterEvent.IMemberEvent change:
                 Update([change.Member]);
+                if (!_acks.IsWelcomed)
+                    _cluster.SendCurrentClusterState(this);
                 break;
             case ClusterEvent.UnreachableMember change:
                 _unreachable.Add(change.Member.UniqueAddress);
@@ -87,6 +109,8 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, P
                 break;
         }
 
+        if (message is not ThisActorSystemQuarantinedEvent)     // it comes on another thread
+            UpdateView();
         Published?.Invoke(message);
     }
 
@@ -100,9 +124,16 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, P
             if (isRemoved)
                 _unreachable.Remove(member.UniqueAddress);
         }
+    }
 
+    private void UpdateView()
+    {
         _all = _members.ToDictionary(
-            pair => pair.Key, pair => new SeenMember(pair.Value.HasRole(Role), pair.Value.Status is MemberStatus.Joining));
+            pair => pair.Key, pair => new SeenMember(pair.Value.HasRole(Role), pair.Value.Status, _acks.Of(pair.Key)));
+        var settings = _cluster.Settings;
+        var lacksRole = settings.MinNrOfMembersOfRole.Any(role => _members.Values.Count(member => member.HasRole(role.Key)) < role.Value);
+        var hasUnreachable = _members.Any(pair => _unreachable.Contains(pair.Value.UniqueAddress) && !_all[pair.Key].IsGone);
+        _waitsForOthers = _members.Count < settings.MinNrOfMembers || lacksRole || hasUnreachable;
     }
 
     private void ReportIfDropped(Member member)

@@ -3,7 +3,7 @@ using Actors.Membership;
 namespace Actors.Persistence.Failover;
 
 /// <summary>Decides for one member which other runs must go: the silent ones, and living ones that keep the others from working.</summary>
-internal sealed class EvictionPolicy(IMembers members, AdaptiveTimeout times)
+internal sealed class EvictionPolicy(IMembers members, SelfWatch self, AdaptiveTimeout times)
 {
     /// <summary>A member may be evicted so many timeouts after it has reported a blocked pool.</summary>
     private const int TimeoutsOfBlockedPool = 4;
@@ -23,6 +23,17 @@ internal sealed class EvictionPolicy(IMembers members, AdaptiveTimeout times)
     /// <summary>The runs of another Akka cluster that have kept reading the roster for long.</summary>
     public IEnumerable<string> LivingStrangers =>
         _watches.Where(watch => watch.Value.HasBrokenLink && !members.All.ContainsKey(watch.Key)).Select(watch => watch.Key);
+
+    /// <summary>True when this member is admitted to an Akka cluster in which it hears most nodes of the journal.</summary>
+    public bool HoldsJournal
+    {
+        get
+        {
+            var admitted = members.All.Where(member => member.Value is { IsJoining: false, IsGone: false }).Select(member => member.Key);
+            var heard = admitted.Where(run => run == members.Self || !members.IsUnheard(run)).ToList();
+            return heard.Contains(members.Self) && !self.IsHalfJoined && members.AreJournalQuorum(heard);
+        }
+    }
 
     private TimeSpan BlockedTimeout => TimeoutsOfBlockedPool * times.CalmTimeout;
 
@@ -55,22 +66,29 @@ internal sealed class EvictionPolicy(IMembers members, AdaptiveTimeout times)
         }
     }
 
-    public IEnumerable<RosterCommand> Commands(Roster roster)
+    /// <param name="dropped">The runs with fast failover that Akka has given up here.</param>
+    public IEnumerable<RosterCommand> Commands(Roster roster, IEnumerable<string> dropped)
     {
         if (members.All.Count == 0)     // a process that has not joined would take all others for strangers
             yield break;
+        var isEnrolled = roster.RowOf(members.Self).IsEnrolled;
+        var sharesView = isEnrolled && !self.IsHalfJoined;
+        foreach (var run in sharesView ? dropped.Where(run => !roster.RowOf(run).IsRevoked) : [])
+            yield return new RosterCommand(RosterAction.Revoke, members.Self, run);
+
+        // When no enrolled member is left, a newcomer must evict the silent ones.
+        var judgesSilence = sharesView || !_watches.Keys.Any(run => IsLivingHolder(run, roster));
         foreach (var (run, watch) in _watches)
         {
-            if (watch.CommandFor(roster.RowOf(run)) is { } command)
+            if (judgesSilence && watch.CommandFor(roster.RowOf(run)) is { } command)
                 yield return command;
         }
 
-        var isEnrolled = roster.RowOf(members.Self).IsEnrolled;
         foreach (var run in isEnrolled ? [] : Leftovers(roster))
             yield return new RosterCommand(RosterAction.Revoke, members.Self, run);
 
         // The version lets only one of two different choices count, so that no group loses two nodes at once.
-        if (isEnrolled && Troublemaker(roster) is { } loser)
+        if (sharesView && Troublemaker(roster) is { } loser)
             yield return new RosterCommand(RosterAction.Revoke, members.Self, loser, roster.Version);
     }
 
@@ -80,6 +98,9 @@ internal sealed class EvictionPolicy(IMembers members, AdaptiveTimeout times)
         ? members.Placement.GroupThatNeeds(run, others: members.All.Keys.Where(other => other != run && IsSound(other, roster)))
         : null;
 
+    private bool IsLivingHolder(string run, Roster roster) =>
+        roster.RowOf(run) is { IsEnrolled: true, IsRevoked: false } && _watches[run].HasRead && _watches[run].Silence < times.CalmTimeout;
+
     private bool IsSound(string run, Roster roster)
     {
         var isSilent = _watches.TryGetValue(run, out var watch) && watch.Silence >= times.CalmTimeout / 2;
@@ -88,9 +109,14 @@ internal sealed class EvictionPolicy(IMembers members, AdaptiveTimeout times)
 
     // After a crash of the journal's nodes, a client node may live on in their old Akka cluster. It would keep the new one out.
     // All members of that cluster go at once, because each one that restarts would join the rest again.
-    private IEnumerable<string> Leftovers(Roster roster) => LivingStrangers.Any() && members.HoldsJournal
-        ? _watches.Keys.Where(run => !members.All.ContainsKey(run) && !roster.RowOf(run).IsRevoked)
-        : [];
+    private IEnumerable<string> Leftovers(Roster roster)
+    {
+        // An enrolled member of this cluster knows better whether a stranger has only joined since this member's view.
+        var isNewCluster = !members.All.Keys.Any(run => roster.RowOf(run).IsEnrolled);
+        return isNewCluster && LivingStrangers.Any() && HoldsJournal
+            ? _watches.Keys.Where(run => !members.All.ContainsKey(run) && !roster.RowOf(run).IsRevoked)
+            : [];
+    }
 
     private string? Troublemaker(Roster roster)
     {

@@ -90,7 +90,7 @@ internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers
             return $"this process waits to join the Akka cluster, because {obstacle}";
         if (!IsAnswered)
             return "the journal's first group does not answer";
-        if (!members.All.TryGetValue(members.Self, out var self) || self.IsJoining)
+        if (!renewer.HasJoined)
             return "this member has not joined its Akka cluster";
         if (LivingStranger is { } stranger)
             return $"{NameOf(stranger)} uses this journal from another Akka cluster: different applications need different system names";

@@ -120,14 +120,21 @@ internal sealed class FastFailover : IExtension
         {
             for (; !IsOver; _wake.WaitOne(_renewer.Pause))
                 Read();
-            Leave(_renewer.YieldedTo is { } other
-                ? $"{_members.Placement.NameOf(other)} uses this journal from another Akka cluster: start this member again to join it"
-                : "this member is evicted, and stops now: start it again");
+            Leave(WhyOver());
         }
         catch (Exception e)
         {
             Leave($"this member cannot keep a lease, and stops now: {e.Message}");
         }
+    }
+
+    private string WhyOver()
+    {
+        if (_renewer.YieldedTo is { } other)
+            return $"{_members.Placement.NameOf(other)} uses this journal from another Akka cluster: start this member again to join it";
+        if (_renewer.Overdue is { } overdue)
+            return $"{overdue}, so this process stops now: start it again";
+        return "this member is evicted, and stops now: start it again";
     }
 
     private void Read()
@@ -180,6 +187,7 @@ internal sealed class FastFailover : IExtension
             _renewer.End();
         if (IsOver)
             return;
+        _members.RefreshAcks();
         ((RosterDowning)_cluster.DowningProvider).RunResolver(!_renewer.RosterDecides);
         if (_renewer.RosterDecides && Outage > TimeoutsOfOutage * _renewer.Times.CalmTimeout)
             _evictions.AdmitRestartedNodes(_renewer.Roster);

@@ -1,9 +1,15 @@
+using Akka.Cluster;
+
 namespace Actors.Persistence.Failover;
 
 /// <summary>A member of the Akka cluster, as this process sees it.</summary>
 /// <param name="HasCall">False for a member that takes no lease.</param>
-/// <param name="IsJoining">True while other members may not know it yet.</param>
-internal readonly record struct SeenMember(bool HasCall, bool IsJoining);
+internal readonly record struct SeenMember(bool HasCall, MemberStatus Status = MemberStatus.Up, JoinAck Ack = JoinAck.NotNeeded)
+{
+    public bool IsJoining => Status is MemberStatus.Joining;
+
+    public bool IsGone => Status is MemberStatus.Exiting or MemberStatus.Down;
+}
 
 /// <summary>What a <see cref="LeaseRenewer"/> knows of its Akka cluster.</summary>
 internal interface IMembers
@@ -18,8 +24,14 @@ internal interface IMembers
 
     ReplicaPlacement Placement { get; }
 
-    /// <summary>True when this member knows that most nodes of the journal are in its Akka cluster.</summary>
-    bool HoldsJournal { get; }
+    /// <summary>How often Akka gossips, and lets its leader act.</summary>
+    TimeSpan GossipInterval { get; }
+
+    /// <summary>True while Akka's leader must wait, because a member is unreachable, or because too few have joined.</summary>
+    bool WaitsForOthers { get; }
+
+    /// <summary>True when this member knows that these runs are most nodes of the journal.</summary>
+    bool AreJournalQuorum(IEnumerable<string> runs);
 
     /// <summary>True when Akka's heartbeats of a member do not arrive here.</summary>
     bool IsUnheard(string run);

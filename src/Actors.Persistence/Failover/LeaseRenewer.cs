@@ -13,6 +13,7 @@ internal sealed class LeaseRenewer
     private readonly IMembers _members;
     private readonly Gates _gates;
     private readonly IClock _clock;
+    private readonly SelfWatch _selfWatch;
     private readonly EvictionPolicy _policy;
     private readonly Lock _lock = new();
     private readonly Dictionary<string, (bool HasCall, TimeSpan At)> _dropped = [];
@@ -27,7 +28,8 @@ internal sealed class LeaseRenewer
     {
         (_members, _gates, _clock) = (members, gates, clock);
         Times = new AdaptiveTimeout(clock, timeout);
-        _policy = new EvictionPolicy(members, Times);
+        _selfWatch = new SelfWatch(members, Times);
+        _policy = new EvictionPolicy(members, _selfWatch, Times);
         _query = new RosterQuery(RosterQuery.KeyOf(Self), Answers: 0, Version: -1, Since: default);
     }
 
@@ -43,6 +45,12 @@ internal sealed class LeaseRenewer
 
     /// <summary>A member of the other Akka cluster, when this member has ended because of that cluster; usually null.</summary>
     public string? YieldedTo { get; private set; }
+
+    /// <summary>Why this member has ended, when a passing state has lasted too long; usually null.</summary>
+    public string? Overdue { get; private set; }
+
+    /// <summary>True when Akka has admitted this member, and the others know it.</summary>
+    public bool HasJoined => _members.All.TryGetValue(Self, out var self) && !self.IsJoining && !_selfWatch.IsHalfJoined;
 
     public bool IsPoolBlocked => _poolWait >= Times.BlockedAfter;
 
@@ -100,6 +108,12 @@ internal sealed class LeaseRenewer
             var passed = Times.OnTick(hasDebugger);
             _poolWait = poolWaits ? _poolWait + passed : TimeSpan.Zero;
             _policy.NoteRefusals();
+            _selfWatch.Tick(passed, hasBrokenLink: Roster?.BrokenLinks.Any() is true);
+            if (!HasEnded && _selfWatch.Overdue is { } overdue)
+            {
+                Overdue = overdue;
+                End();
+            }
         }
     }
 
@@ -129,10 +143,8 @@ internal sealed class LeaseRenewer
             _policy.Observe(roster, Watched(roster), answer!.Present, _askedAt, passed);
             if (YieldsToOtherCluster(roster))
                 return [];
-            List<RosterCommand> commands = Renew(roster.RowOf(Self)) is { } announcement ? [announcement] : [];
-            var unrevoked = DroppedHolders().Where(run => !roster.RowOf(run).IsRevoked);
-            commands.AddRange(unrevoked.Select(run => new RosterCommand(RosterAction.Revoke, Self, run)));
-            commands.AddRange(_policy.Commands(roster));
+            List<RosterCommand> commands = Renew(roster) is { } announcement ? [announcement] : [];
+            commands.AddRange(_policy.Commands(roster, DroppedHolders()));
             return commands.FindAll(command => _sent.Add((command.Action, command.Of)));
         }
     }
@@ -197,7 +209,7 @@ internal sealed class LeaseRenewer
     // An actor system cannot change its cluster. Only the side with the journal's nodes may stay, and evict the other.
     private bool YieldsToOtherCluster(Roster roster)
     {
-        if (roster.RowOf(Self).IsEnrolled || _policy.LivingStrangers.FirstOrDefault() is not { } stranger || _members.HoldsJournal)
+        if (roster.RowOf(Self).IsEnrolled || _policy.LivingStrangers.FirstOrDefault() is not { } stranger || _policy.HoldsJournal)
             return false;
         YieldedTo = stranger;
         End();
@@ -209,12 +221,16 @@ internal sealed class LeaseRenewer
         .Union(RosterDecides ? _members.All.Keys : [])
         .Where(run => run != Self && roster.VerdictOn(run) is null);
 
-    private RosterCommand? Renew(RosterRow row)
+    private RosterCommand? Renew(Roster roster)
     {
+        var row = roster.RowOf(Self);
         if (!row.IsEnrolled)
         {
             _gates.Close();
-            var mayEnrol = _members.All.TryGetValue(Self, out var self) && !self.IsJoining && !Strangers.Any();
+
+            // Perhaps only this process has downed that member. Once enrolled, it would revoke the member's lease.
+            var hasDroppedEnrolled = DroppedHolders().Any(run => roster.RowOf(run).IsEnrolled);
+            var mayEnrol = HasJoined && !hasDroppedEnrolled && !Strangers.Any();
             return mayEnrol ? Announcement() with { Members = [.. _members.All.Keys] } : null;
         }
 

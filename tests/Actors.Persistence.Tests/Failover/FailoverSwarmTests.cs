@@ -205,6 +205,44 @@ public sealed class FailoverSwarmTests
     });
 
     [Theory, Gate]
+    [InlineData("kill")]
+    [InlineData("pause")]
+    [InlineData("cut")]
+    public Task A_node_whose_contact_fails_during_its_join_evicts_nobody_and_joins_again(string fault) => Story((simulation, roster) =>
+    {
+        roster.HasSlowGossip = true;
+        roster.Restart(Fifth);
+        simulation.RunUntil(() => roster[Fifth].Contact is not null, 10 * Second);
+        var (halfJoined, contact) = (roster[Fifth], simulation.Node(SimRun.NodeOf(roster[Fifth].Contact!.Self)));
+        var others = SimRoster.Members.Except([Fifth, contact.Id]).Select(node => roster[node]).ToList();
+        simulation.Always("The Others Keep Their Places", () => others.TrueForAll(run => !run.Renewer.HasEnded));
+
+        if (fault == "kill")
+            roster.Restart(contact.Id);
+        else if (fault == "pause")
+            contact.Pause(5 * Second);
+        else
+            simulation.After(5 * Second, simulation.Network.Isolate(contact.Id).End);
+        simulation.RunUntil(roster.AllServe, 11 * Second);
+
+        Assert.Contains("has not told the others", halfJoined.Renewer.Overdue);
+    });
+
+    [Fact, Gate]
+    public Task A_node_whose_contact_pauses_briefly_during_its_join_needs_no_restart() => Story((simulation, roster) =>
+    {
+        roster.HasSlowGossip = true;
+        roster.Restart(Fifth);
+        simulation.RunUntil(() => roster[Fifth].Contact is not null, 10 * Second);
+        var joiner = roster[Fifth];
+
+        simulation.Node(SimRun.NodeOf(joiner.Contact!.Self)).Pause(2 * Second);
+        simulation.RunUntil(roster.AllServe, 5 * Second);
+
+        Assert.True(joiner.HasLease);
+    });
+
+    [Theory, Gate]
     [InlineData(5, 4)]      // a process counts as starved for 5 s after one such second
     [InlineData(30, 11)]
     [InlineData(60, 31)]

@@ -5,6 +5,7 @@ using Actors.Persistence.Failover;
 using Actors.Replication;
 using Actors.TestKit;
 using Actors.Timing;
+using Akka.Cluster;
 
 namespace Actors.Persistence.Tests;
 
@@ -12,6 +13,7 @@ namespace Actors.Persistence.Tests;
 public sealed class LeaseRenewerTests
 {
     private const string Self = "akka.tcp://shop@a:1#1", Other = "akka.tcp://shop@b:1#2";
+    private const string Contact = "akka.tcp://shop@c:1#3", Newcomer = "akka.tcp://shop@d:1#4";
 
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly Dictionary<string, string> Labels = [];
@@ -46,7 +48,7 @@ public sealed class LeaseRenewerTests
     [Fact]
     public async Task A_member_without_the_call_is_left_to_the_resolver_and_singletons_wait_for_its_margin()
     {
-        _world.Members[Other] = new SeenMember(HasCall: false, IsJoining: false);
+        _world.Members[Other] = new SeenMember(HasCall: false);
         await RunAsync(60 * Second);
         Assert.False(_renewer.RosterDecides);
         Assert.Empty(_renewer.Roster!.Verdicts);
@@ -80,13 +82,109 @@ public sealed class LeaseRenewerTests
         _world.HoldsJournal = holdsJournal;
         await EnrolAsync(Other);
 
-        for (var answers = 0; answers < 30; answers++)
-        {
-            await _journal.QueryAsync(new RosterQuery(RosterQuery.KeyOf(Other), answers, Version: 0, Since: default).ToArray());
-            await RunAsync(Second);
-        }
+        await RunBesideAsync([Other], seconds: 30);
 
         Assert.Equal((holdsJournal, holdsJournal ? null : Other), (_gates.Singletons.IsOpen, _renewer.YieldedTo));
+    }
+
+    // The renewer gets no ticks here, so no time limit ends it first.
+    [Theory]
+    [InlineData(MemberStatus.Joining)]
+    [InlineData(MemberStatus.WeaklyUp)]
+    [InlineData(MemberStatus.Up)]
+    [InlineData(MemberStatus.Leaving)]
+    public async Task A_half_joined_member_does_not_enrol_and_evicts_no_later_member(MemberStatus status)
+    {
+        HalfJoin(status);
+        _world.HoldsJournal = true;
+        await EnrolAsync(Other);
+        await RunBesideAsync([Other], seconds: 2);
+        await EnrolAsync(Newcomer, Other);
+
+        await RunBesideAsync([Other, Newcomer], seconds: 30);
+
+        AssertOnlyRowsWithLeases(Other, Newcomer);
+    }
+
+    [Fact]
+    public async Task A_member_with_an_old_view_leaves_a_stranger_to_the_enrolled_members_of_its_cluster()
+    {
+        _world.Members[Other] = new SeenMember(HasCall: true);
+        _world.HoldsJournal = true;
+        await EnrolAsync(Other);
+        await EnrolAsync(Newcomer, Other);
+
+        await RunBesideAsync([Other, Newcomer], seconds: 30);
+
+        AssertOnlyRowsWithLeases(Other, Newcomer);
+    }
+
+    [Fact]
+    public async Task A_newcomer_that_has_downed_a_living_member_by_itself_revokes_no_lease()
+    {
+        await EnrolAsync(Other);
+        _world.Members[Other] = new SeenMember(HasCall: true, MemberStatus.Down);
+        _renewer.OnDropped(Other, hasCall: true);
+
+        await RunBesideAsync([Other], seconds: 10);
+
+        AssertOnlyRowsWithLeases(Other);
+    }
+
+    [Fact]
+    public async Task A_newcomer_evicts_its_silent_contact_when_no_other_member_is_left()
+    {
+        await EnrolAsync(Contact);
+        _world.Members[Self] = new SeenMember(HasCall: true, MemberStatus.Joining);
+        _world.Members[Contact] = new SeenMember(HasCall: true, Ack: JoinAck.Given);
+
+        await RunAsync(5 * Second);
+
+        Assert.NotNull(_renewer.Roster!.VerdictOn(Contact));
+    }
+
+    [Theory]
+    [InlineData(MemberStatus.Joining, 1, 3)]
+    [InlineData(MemberStatus.WeaklyUp, 1, 3)]
+    [InlineData(MemberStatus.Up, 1, 3)]
+    [InlineData(MemberStatus.Leaving, 1, 3)]
+    [InlineData(MemberStatus.Joining, 5, 15)]
+    public void A_half_joined_member_ends_soon_also_without_the_journal(MemberStatus status, int gossipSeconds, int seconds)
+    {
+        HalfJoin(status);
+        _world.GossipInterval = gossipSeconds * Second;
+
+        Assert.Equal(seconds, SecondsUntilEnd());
+        Assert.Contains("has not told the others", _renewer.Overdue);
+    }
+
+    [Fact]
+    public void A_half_joined_member_waits_behind_a_broken_link_and_ends_when_that_has_healed()
+    {
+        HalfJoin(MemberStatus.Joining);
+        _world.Unheard.Add(Other);
+        _world.WaitsForOthers = true;
+        Assert.Null(SecondsUntilEnd());
+
+        _world.Unheard.Clear();
+
+        Assert.Equal(3, SecondsUntilEnd());
+    }
+
+    [Theory]
+    [InlineData(MemberStatus.Joining, false, 30)]
+    [InlineData(MemberStatus.WeaklyUp, false, 30)]
+    [InlineData(MemberStatus.Leaving, false, 30)]
+    [InlineData(MemberStatus.Up, false, null)]
+    [InlineData(MemberStatus.Joining, true, null)]
+    [InlineData(MemberStatus.WeaklyUp, true, null)]
+    public void A_passing_state_of_a_known_member_ends_unless_it_waits_for_others(MemberStatus status, bool waits, int? seconds)
+    {
+        HalfJoin(status);
+        _world.Members[Contact] = new SeenMember(HasCall: true, Ack: JoinAck.Given);
+        _world.WaitsForOthers = waits;
+
+        Assert.Equal(seconds, SecondsUntilEnd());
     }
 
     [Theory]
@@ -169,8 +267,45 @@ public sealed class LeaseRenewerTests
         return journal;
     }
 
-    private Task<GroupReply> EnrolAsync(string run) => _journal.SubmitAsync(
-        new RosterCommand(RosterAction.Announce, run, run) { Terms = new Terms(1, Second, 3 * Second, []) }.ToCommand());
+    private Task<GroupReply> EnrolAsync(string run, params string[] members) => _journal.SubmitAsync(
+        new RosterCommand(RosterAction.Announce, run, run) { Terms = new Terms(1, Second, 3 * Second, []), Members = members }.ToCommand());
+
+    private void HalfJoin(MemberStatus status)
+    {
+        _world.Members[Self] = new SeenMember(HasCall: true, status);
+        _world.Members[Contact] = new SeenMember(HasCall: true, MemberStatus.Down, JoinAck.Given);
+        _world.Members[Other] = new SeenMember(HasCall: true, Ack: JoinAck.Missing);
+    }
+
+    private void AssertOnlyRowsWithLeases(params string[] runs)
+    {
+        Assert.Equal(runs, _renewer.Roster!.Rows.Keys);
+        Assert.All(_renewer.Roster.Rows.Values, row => Assert.Equal(0, row.Suspicion));
+    }
+
+    /// <summary>Null when the member still runs after five minutes.</summary>
+    private int? SecondsUntilEnd()
+    {
+        var start = _world.Elapsed;
+        while (!_renewer.HasEnded && _world.Elapsed - start < 300 * Second)
+        {
+            _world.Elapsed += AdaptiveTimeout.Interval;
+            _renewer.Tick(poolWaits: false, hasDebugger: false);
+        }
+
+        return _renewer.HasEnded ? (int)(_world.Elapsed - start).TotalSeconds : null;
+    }
+
+    /// <summary>Runs while these runs read the roster too.</summary>
+    private async Task RunBesideAsync(string[] runs, int seconds)
+    {
+        for (var end = _world.Elapsed + (seconds * Second); _world.Elapsed < end;)
+        {
+            foreach (var key in runs.Select(RosterQuery.KeyOf))
+                await _journal.QueryAsync(new RosterQuery(key, Answers: _world.Elapsed.Ticks, Version: 0, Since: default).ToArray());
+            await RunAsync(Second);
+        }
+    }
 
     private async Task RunAsync(TimeSpan duration, TimeSpan delay = default)
     {
@@ -185,7 +320,7 @@ public sealed class LeaseRenewerTests
 
     private sealed class Surroundings : IMembers, IClock
     {
-        public Dictionary<string, SeenMember> Members { get; } = new() { [Self] = new SeenMember(HasCall: true, IsJoining: false) };
+        public Dictionary<string, SeenMember> Members { get; } = new() { [Self] = new SeenMember(HasCall: true) };
 
         public IReadOnlyDictionary<string, SeenMember> All => Members;
 
@@ -197,13 +332,21 @@ public sealed class LeaseRenewerTests
 
         public bool HoldsJournal { get; set; }
 
+        public HashSet<string> Unheard { get; } = [];
+
+        public TimeSpan GossipInterval { get; set; } = Second;
+
+        public bool WaitsForOthers { get; set; }
+
         public TimeSpan Elapsed { get; set; }
 
         public DateTimeOffset UtcNow => DateTimeOffset.UnixEpoch;
 
         string IMembers.Self => Self;
 
-        public bool IsUnheard(string run) => false;
+        public bool AreJournalQuorum(IEnumerable<string> runs) => HoldsJournal;
+
+        public bool IsUnheard(string run) => Unheard.Contains(run);
 
         public TimeSpan? RefusesSince(string run) => null;
     }

@@ -5,13 +5,20 @@ using Actors.TestKit;
 namespace Actors.Museum;
 
 /// <summary>Runs leases and evictions under faults.</summary>
-/// <remarks>Every fourth seed has only faults that must evict nobody. Every eighth has only races with a verdict.</remarks>
+/// <remarks>
+/// Every fourth seed has only faults that must evict nobody. Every eighth has only races with a verdict. In another fourth, the news of
+/// a join is slow, and half of these seeds aim their faults at that moment.
+/// </remarks>
 internal sealed class FailoverSwarm
 {
     private const string Calm = "No False Eviction";
     private const int Races = 10;
+    private const int InterruptedJoins = 3;
 
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Duration = 45 * Second, Limit = 300 * Second;
+
+    /// <summary>All members serve so long after the last fault of an interrupted join. A start takes a second of it.</summary>
+    private static readonly TimeSpan Recovery = 11 * Second;
 
     private readonly Simulation _simulation;
     private readonly SimRoster _roster;
@@ -25,6 +32,7 @@ internal sealed class FailoverSwarm
         simulation.Sometimes("a living member was evicted", () => _roster[first].Renewer.HasEnded);
         simulation.Sometimes("a lease grew", () => _roster[first].Renewer.Times.Lease > AdaptiveTimeout.ShortestLease);
         simulation.Sometimes("only singletons paused", () => _roster[first] is { HasLease: true, Gates.Singletons.IsOpen: false });
+        simulation.Sometimes("a half-joined member ended", () => SimRoster.Members.Any(node => _roster[node].Renewer.Overdue is not null));
         simulation.Sometimes("a broken link cost a member its place", () => _roster.Reasons.ContainsValue(EvictionReason.BrokenLink));
     }
 
@@ -38,10 +46,13 @@ internal sealed class FailoverSwarm
             .Where(kind => kind is < FaultKind.HandOver and not (FaultKind.Suspend or FaultKind.Wipe or FaultKind.BitRot));
         var mix = new FaultMix { Nodes = SimRoster.Members, Duration = Duration, Kinds = [.. kinds] };
         plan ??= options.Change(mix.Draw(simulation.RandomFor("plan")));
+        roster.HasSlowGossip = seed % 4 == 2;
         try
         {
             if (seed % 8 == 7)
                 swarm.RaceVerdicts();
+            else if (seed % 8 == 2)
+                swarm.InterruptJoins();
             else
                 swarm.Run(seed % 4 == 0 ? null : plan);
             return SwarmRun.Of(simulation, swarm._roster.Evicted.Count, null, plan);
@@ -86,6 +97,44 @@ internal sealed class FailoverSwarm
             _simulation.Node(suspect).Pause(Second + UpTo(1.4));
             _simulation.RunFor(4 * Second);
         }
+    }
+
+    // The member that has welcomed a restarted node fails before it has told the others.
+    private void InterruptJoins()
+    {
+        HashSet<NodeId> struck = [];
+        _simulation.RunUntil(_roster.AllServe, Limit);
+        _simulation.Always(Calm, () => _roster.Evicted.FirstOrDefault(run => !struck.Contains(SimRun.NodeOf(run))));
+        for (var round = 0; round < InterruptedJoins; round++)
+        {
+            var joiner = SimRoster.Members[_random.Next(SimRoster.Members.Length)];
+            struck.Add(joiner);
+            _roster.Restart(joiner);
+            _simulation.RunUntil(() => _roster[joiner].Contact is not null, Limit);
+            var contact = _simulation.Node(SimRun.NodeOf(_roster[joiner].Contact!.Self));
+            struck.Add(contact.Id);
+            Fail(contact, Second + UpTo(15));
+            _simulation.RunUntil(_roster.AllServe, Recovery);
+        }
+    }
+
+    private void Fail(SimNode node, TimeSpan duration)
+    {
+        switch (_random.Next(3))
+        {
+            case 0:
+                node.Crash();
+                _simulation.After(duration, () => _roster.Restart(node.Id));
+                break;
+            case 1:
+                node.Pause(duration);
+                break;
+            default:
+                _simulation.After(duration, _simulation.Network.Isolate(node.Id).End);
+                break;
+        }
+
+        _simulation.RunFor(duration);
     }
 
     private void Disturb(SimNode node)

@@ -6,11 +6,15 @@ using Actors.Persistence.Failover;
 using Actors.Replication;
 using Actors.TestKit;
 using Actors.Wire;
+using Akka.Cluster;
 
 namespace Actors.Museum;
 
 /// <summary>Five simulated nodes and four client nodes. The first three nodes hold the journal, and the last three another group.</summary>
-/// <remarks>Akka.Cluster is a model: its members see a join or a removal at once, but the removed member never does.</remarks>
+/// <remarks>
+/// Akka.Cluster is a model: its members see a removal at once, but the removed member never does. They see a join at once too,
+/// unless <see cref="HasSlowGossip"/> is set.
+/// </remarks>
 internal sealed class SimRoster : IDisposable
 {
     public static readonly NodeId[] Nodes = SimSettings.Names(5), Clients = [new("c1"), new("c2"), new("c3"), new("c4")];
@@ -27,6 +31,7 @@ internal sealed class SimRoster : IDisposable
     private readonly Dictionary<(NodeId Port, NodeId Prober), TimeSpan> _forged = [];     // until when a port seems to refuse
     private readonly HashSet<string> _revoked = [];
     private string? _lostQuorum;
+    private string? _halfJoinedJudge;
 
     public SimRoster(long seed, SimulationOptions? options = null)
     {
@@ -38,6 +43,7 @@ internal sealed class SimRoster : IDisposable
         Simulation.Always("An Evicted Member Has No Lease", WhoIsEvictedWithLease);
         Simulation.Always("No Successor Beside A Lease", WhoHasSuccessorBesideLease);
         Simulation.Always("No Eviction Takes A Quorum", () => _lostQuorum);
+        Simulation.Always("A Half-Joined Member Evicts Nobody", () => _halfJoinedJudge);
         foreach (var node in Nodes)
         {
             var watched = journal with { StateMachine = () => new Watched(this, node) };
@@ -58,6 +64,9 @@ internal sealed class SimRoster : IDisposable
 
     /// <summary>The nodes that found an Akka cluster of their own at their next start, whatever the join policy says.</summary>
     public HashSet<NodeId> Loners { get; } = [];
+
+    /// <summary>True lets a run join in two steps, between which only its contact knows it.</summary>
+    public bool HasSlowGossip { get; set; }
 
     /// <summary>The node that has last answered a read.</summary>
     public NodeId Primary { get; private set; }
@@ -86,19 +95,29 @@ internal sealed class SimRoster : IDisposable
     public List<SimRun> Seeds()
     {
         var joined = _runs.Values.Where(run => run.IsAlive && !run.Renewer.HasEnded && run.Cluster.Count > 0).ToList();
+        joined.RemoveAll(run => run.Contact is not null);
         return joined.FindAll(run => !run.IsRemoved || !joined.Exists(other => !other.IsRemoved && run.All.ContainsKey(other.Self)));
     }
 
     public void Join(SimRun run, Dictionary<string, SeenMember> cluster)
     {
-        foreach (var earlier in cluster.Keys.Where(member => SimRun.NodeOf(member) == SimRun.NodeOf(run.Self)).ToList())
-            Remove(earlier, cluster);
-        cluster[run.Self] = new SeenMember(HasCall: true, IsJoining: false);
+        RemoveEarlierRuns(run, cluster);
+        cluster[run.Self] = new SeenMember(HasCall: true);
         run.Cluster = cluster;
     }
 
+    public void RemoveEarlierRuns(SimRun run, Dictionary<string, SeenMember> cluster)
+    {
+        foreach (var earlier in cluster.Keys.Where(member => SimRun.NodeOf(member) == SimRun.NodeOf(run.Self)).ToList())
+            Remove(earlier, cluster);
+    }
+
     /// <summary>Akka downs and removes the latest run of a node without a verdict.</summary>
-    public void Down(NodeId node) => Remove(this[node].Self, this[node].Cluster);
+    public void Down(NodeId node)
+    {
+        if (this[node].Contact is null)
+            Remove(this[node].Self, this[node].Cluster);
+    }
 
     public void Remove(string run, Dictionary<string, SeenMember> cluster, EvictionCause? cause = null)
     {
@@ -108,7 +127,10 @@ internal sealed class SimRoster : IDisposable
             return;
         if (this[SimRun.NodeOf(run)] is var removed && removed.Self == run && removed.Cluster == cluster)
             (removed.Cluster, removed.IsRemoved) = (new Dictionary<string, SeenMember>(cluster), true);
-        cluster.Remove(run);
+        if (cluster.Values.Any(member => member.IsJoining))     // the view of a half-joined run has no leader that would remove it
+            cluster[run] = cluster[run] with { Status = MemberStatus.Down };
+        else
+            cluster.Remove(run);
         foreach (var member in _runs.Values.Where(each => each.IsAlive && each.Cluster == cluster))
             member.Renewer.OnDropped(run, hasCall: true);
     }
@@ -154,10 +176,13 @@ internal sealed class SimRoster : IDisposable
     private void OnApplied(RosterCommand command, Roster roster)
     {
         Evicted.UnionWith(roster.Verdicts.Select(verdict => verdict.Run));
+        var sender = this[SimRun.NodeOf(command.By)];
+        if (command.Action is RosterAction.Revoke && sender.Self == command.By && sender.Contact is not null)
+            _halfJoinedJudge ??= $"{command.By} revokes the lease of {command.Of}, although only {sender.Contact.Self} has known it";
         if (!roster.RowOf(command.Of).IsRevoked || !_revoked.Add(command.Of) || command.Basis == 0)
             return;
-        var (victim, chooser) = (this[SimRun.NodeOf(command.Of)], this[SimRun.NodeOf(command.By)]);
-        if (victim.Self != command.Of || !victim.IsAlive || victim.Cluster != chooser.Cluster)
+        var victim = this[SimRun.NodeOf(command.Of)];
+        if (victim.Self != command.Of || !victim.IsAlive || victim.Cluster != sender.Cluster)
             return;
         var lost = _cluster.Root.Groups.Values
             .Where(group => group.Nodes.Contains(SimRun.NodeOf(victim.Self)))

@@ -4,6 +4,7 @@ using Actors.Membership;
 using Actors.Persistence.Failover;
 using Actors.Replication;
 using Actors.TestKit;
+using Akka.Cluster;
 
 namespace Actors.Museum;
 
@@ -37,6 +38,9 @@ internal sealed class SimRun : IMembers
     /// <summary>True when its cluster has removed the run, which does not know that.</summary>
     public bool IsRemoved { get; set; }
 
+    /// <summary>The member that has welcomed the run, until the others know the run too.</summary>
+    public SimRun? Contact { get; private set; }
+
     /// <summary>A blocked pool stops Akka's heartbeats here. The replicas go on.</summary>
     public bool IsPoolBlocked { get; set; }
 
@@ -52,7 +56,9 @@ internal sealed class SimRun : IMembers
 
     public TimeSpan Margin => TimeSpan.FromSeconds(7);
 
-    public bool HoldsJournal => Placement.HaveQuorum(SimRoster.Journal, All.Keys);
+    public TimeSpan GossipInterval => TimeSpan.FromSeconds(1);
+
+    public bool WaitsForOthers => All.Any(member => !member.Value.IsGone && IsUnheard(member.Key));
 
     public bool IsAlive => _context.Node.CurrentLife?.Number == _context.Life;
 
@@ -73,6 +79,8 @@ internal sealed class SimRun : IMembers
             return Task.CompletedTask;
         });
     }
+
+    public bool AreJournalQuorum(IEnumerable<string> runs) => Placement.HaveQuorum(SimRoster.Journal, runs);
 
     public bool IsUnheard(string run) => !Reaches(run);
 
@@ -127,8 +135,39 @@ internal sealed class SimRun : IMembers
             var advised = policy.SeedsInPlaceOf(_context.Id.Value);
             var seed = seeds.Find(each => advised.Contains(each.Self)) ?? seeds.FirstOrDefault();
             Obstacle = policy.Obstacle(MemberNames.EndpointOf((seed ?? this).Self), Reaches, replicas);
-            if (Obstacle is null)
+            if (Obstacle is not null)
+                continue;
+            if (seed is not null && _roster.HasSlowGossip)
+                await JoinSlowlyAsync(seed).ConfigureAwait(false);
+            else
                 _roster.Join(this, seed?.Cluster ?? []);
         }
+    }
+
+    // The run has a view of its own until its contact has told another member. The others ignore its gossip.
+    private async Task JoinSlowlyAsync(SimRun contact)
+    {
+        var cluster = contact.Cluster;
+        _roster.RemoveEarlierRuns(this, cluster);
+        Cluster = cluster.Keys.ToDictionary(
+            run => run, run => new SeenMember(HasCall: true, Ack: run == contact.Self ? JoinAck.Given : JoinAck.Missing));
+        Cluster[Self] = new SeenMember(HasCall: true, MemberStatus.Joining);
+        Contact = contact;
+        while (Contact is not null)
+        {
+            await Task.Delay(GossipInterval / 2, _time).ConfigureAwait(false);
+            var isAlone = All.All(member => member.Key == Self || member.Value.IsGone);
+            if (isAlone || contact.CanSpreadNewsIn(cluster))
+            {
+                Contact = null;
+                _roster.Join(this, isAlone ? [] : cluster);
+            }
+        }
+    }
+
+    private bool CanSpreadNewsIn(Dictionary<string, SeenMember> cluster)
+    {
+        var isActive = IsAlive && !_context.Node.IsPaused && !Renewer.HasEnded && Cluster == cluster;
+        return isActive && (cluster.Count == 1 || cluster.Keys.Any(run => run != Self && Reaches(run)));
     }
 }

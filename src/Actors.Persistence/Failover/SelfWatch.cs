@@ -1,0 +1,56 @@
+using Akka.Cluster;
+
+namespace Actors.Persistence.Failover;
+
+/// <summary>Watches this process's own membership, and limits the time of its passing states. It needs no answer of the journal.</summary>
+/// <remarks>Akka's coordinated shutdown limits <c>Exiting</c>, and a member that is <c>Down</c> ends at once.</remarks>
+internal sealed class SelfWatch(IMembers members, AdaptiveTimeout times)
+{
+    private const int GossipsPerTimeout = 3;
+
+    /// <summary>A member waits so many timeouts for Akka's leader, while nothing holds that up.</summary>
+    private const int TimeoutsOfTransition = 10;
+
+    private (MemberStatus? Status, int Members) _progress;
+    private TimeSpan _ignored;
+    private TimeSpan _stalled;
+
+    /// <summary>True while some earlier members may not know this one, and no other is left to tell them.</summary>
+    /// <remarks>Later members do not count. Otherwise two newcomers would vouch for each other.</remarks>
+    public bool IsHalfJoined => MembersWith(JoinAck.Missing).Any() && MembersWith(JoinAck.Given).All(members.IsUnheard);
+
+    /// <summary>Why this process must end and join again; usually null.</summary>
+    public string? Overdue
+    {
+        get
+        {
+            if (_ignored > Timeout)
+                return "the member that has welcomed this one is gone, and has not told the others";
+            if (_stalled > TimeoutsOfTransition * Timeout)
+                return $"this member is still {_progress.Status} after {_stalled.TotalSeconds:f0} s, although it reaches all others";
+            return null;
+        }
+    }
+
+    private TimeSpan Timeout => new(Math.Max(times.Timeout.Ticks, GossipsPerTimeout * members.GossipInterval.Ticks));
+
+    /// <param name="passed">See <see cref="AdaptiveTimeout.OnTick"/>.</param>
+    /// <param name="hasBrokenLink">True while the roster has a broken link. Akka shows none that only others observe of this member.</param>
+    public void Tick(TimeSpan passed, bool hasBrokenLink)
+    {
+        // Behind a broken link, a restart would not help.
+        var isIgnored = IsHalfJoined && !MembersWith(JoinAck.Missing).All(members.IsUnheard);
+        _ignored = isIgnored ? _ignored + passed : TimeSpan.Zero;
+
+        var all = members.All;
+        MemberStatus? status = all.TryGetValue(members.Self, out var self) ? self.Status : null;
+        var isPassing = status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Leaving;
+        var isExplained = members.WaitsForOthers || hasBrokenLink;
+        var isStalled = isPassing && !isExplained && _progress == (status, all.Count);
+        _stalled = isStalled ? _stalled + passed : TimeSpan.Zero;
+        _progress = (status, all.Count);
+    }
+
+    private IEnumerable<string> MembersWith(JoinAck ack) =>
+        members.All.Where(member => member.Value.Ack == ack && !member.Value.IsGone).Select(member => member.Key);
+}

@@ -71,7 +71,7 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, P
             system.EventStream.Subscribe(this, type);
     }
 
-    /// <summary>Call it regularly. No public event tells who has seen the gossip.</summary>
+    /// <summary>Asks Akka who has seen the gossip, because no public event says so.</summary>
     public void RefreshAcks()
     {
         if (All.Values.Any(member => member.Ack is JoinAck.Missing))

@@ -43,7 +43,10 @@ internal sealed partial class HostLogger : UntypedActor, IRequiresMessageQueue<I
         var level = Level(e);
         if (IsAkka(e.LogClass) && (level is HostLevel.Information || LinkNoise().IsMatch(text)))
             level = HostLevel.Debug;
-        logger.Log(level, default, text, level is HostLevel.Debug ? null : e.Cause, (line, _) => line);
+        if (!logger.IsEnabled(level))
+            return;
+        using var trace = HostLogEntry.ContinueTrace(e);
+        logger.Log(level, default, new HostLogEntry(e, text), level is HostLevel.Debug ? null : e.Cause, (entry, _) => entry.ToString());
     }
 
     internal static bool IsAkka(Type type) =>

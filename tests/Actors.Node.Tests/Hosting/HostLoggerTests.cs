@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Actors.Hosting;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -47,6 +48,24 @@ public sealed class HostLoggerTests : IDisposable
         Assert.Equal("Error Akka.Actor.ActorSystem: failed (too late)", _lines.Next());
     }
 
+    [Fact]
+    public void An_event_of_an_applications_actor_has_its_path_its_values_and_its_trace()
+    {
+        using var request = new Activity("request").Start();
+        var log = Logging.GetLogger(_system, LogSource.Create("akka://log/user/printer", typeof(Uri)));
+
+        log.Warning("{Pages} pages are left", 7);
+
+        Assert.Equal("Warning System.Uri: 7 pages are left (in /user/printer)", _lines.Next());
+        Assert.Equal(
+            [
+                "[Pages, 7]", "[ActorPath, /user/printer]", $"[TraceId, {request.TraceId}]", $"[SpanId, {request.SpanId}]",
+                "[{OriginalFormat}, {Pages} pages are left (in {ActorPath})]",
+            ],
+            _lines.Values.Select(value => $"{value}"));
+        Assert.Equal(request.TraceId, _lines.Trace);
+    }
+
     public void Dispose()
     {
         _system.Dispose();
@@ -60,22 +79,33 @@ public sealed class HostLoggerTests : IDisposable
     {
         private readonly BlockingCollection<string> _written = [];
 
+        /// <summary>Of the last line.</summary>
+        public IEnumerable<KeyValuePair<string, object?>> Values { get; private set; } = [];
+
+        public ActivityTraceId? Trace { get; private set; }
+
         public string Next() => _written.TryTake(out var line, TimeSpan.FromSeconds(10)) ? line : "nothing was logged";
 
-        public ILogger CreateLogger(string categoryName) => new Logger(categoryName, _written);
+        public ILogger CreateLogger(string categoryName) => new Logger(categoryName, this);
 
         public void Dispose()
         {
         }
 
-        private sealed class Logger(string category, BlockingCollection<string> written) : ILogger
+        private sealed class Logger(string category, Lines lines) : ILogger
         {
             public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
 
             public bool IsEnabled(LogLevel logLevel) => true;
 
-            public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-                written.Add($"{logLevel} {category}: {formatter(state, exception)}{(exception is null ? "" : $" ({exception.Message})")}");
+            public void Log<TState>(
+                LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+            {
+                lines.Values = state as IEnumerable<KeyValuePair<string, object?>> ?? [];
+                lines.Trace = Activity.Current?.TraceId;
+                var cause = exception is null ? "" : $" ({exception.Message})";
+                lines._written.Add($"{logLevel} {category}: {formatter(state, exception)}{cause}");
+            }
         }
     }
 }

@@ -37,7 +37,7 @@ public sealed class ActorsBuilder
     /// <summary>The journal refuses a new event or snapshot that has no name and no serializer of its own. It reads all old ones.</summary>
     public bool RequireNames { get; set; }
 
-    /// <summary>A web request that fails in a group or an entity gets 503 if it may be repeated, and else 422.</summary>
+    /// <summary>A web request that fails in a group or an entity gets a status, and learns whether it may have counted.</summary>
     public bool FailureStatuses { get; set; }
 
     /// <summary>The path of the health checks in the web server, unless the application maps it itself. Null for none.</summary>

@@ -33,6 +33,9 @@ internal static class Program
             case ["fuse", .. var arguments]:
                 await FuseProgram.RunAsync(arguments);
                 return 0;
+            case ["tally", .. var arguments]:
+                await TallyProgram.RunAsync(arguments);
+                return 0;
             case ["till", var release, .. var arguments]:
                 await TillProgram.RunAsync(Enum.Parse<TillRelease>(release), arguments);
                 return 0;

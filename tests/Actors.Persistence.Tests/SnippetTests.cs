@@ -78,7 +78,7 @@ public sealed partial class SnippetTests
         "docs/develop/persistence.md",
         "Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Akka.Persistence "
         + "Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
-    [InlineData("docs/develop/projections.md", "Actors.Persistence.Projections Npgsql System.Data.Common")]
+    [InlineData("docs/develop/projections.md", "Actors.Persistence.Projections Akka.Persistence Npgsql System.Data.Common")]
     [InlineData("docs/develop/requests.md", "Akka.Persistence")]
     [InlineData("docs/develop/simulator.md", "Actors.TestKit")]
     [InlineData(

@@ -17,6 +17,8 @@ public sealed class EntityRef
     /// <summary>Sends a request once. It is lost when the entity's node dies, so it never arrives twice.</summary>
     /// <remarks>The timeout is <c>akka.actor.ask-timeout</c>, or one minute if that is infinite.</remarks>
     /// <exception cref="AskTimeoutException">No reply has come in time. The request may still take effect.</exception>
+    /// <exception cref="EntityFailedException">The handler is missing or has thrown, or the entity or its journal has failed.</exception>
+    /// <exception cref="FailureReplyException">The entity has replied with a failure that cannot travel with its type.</exception>
     /// <exception cref="SerializationException">The request or the reply cannot travel between nodes.</exception>
     public Task<TReply> Ask<TReply>(IRequest<TReply> request, CancellationToken cancellation = default) =>
         Ask(request, _client.DefaultTimeout, cancellation);

@@ -11,14 +11,17 @@ internal sealed class EntityRequests(IServiceCollection registered, IServiceProv
 {
     public Task StartedAsync(CancellationToken cancellationToken)
     {
-        var entities = services.GetRequiredService<ActorsBuilder>().Entities.Keys;
-        var regions = services.GetRequiredService<ActorRegistry>().Select(actor => actor.Key).ToHashSet();
-        var ofEntities = entities.SelectMany(entity => entity.GetConstructors()).SelectMany(constructor => constructor.GetParameters());
+        var regions = services.GetRequiredService<ActorRegistry>().ToDictionary();
+
+        // A node without an entity's role has only a proxy, with another name, and never calls the constructor.
+        var entities = services.GetRequiredService<ActorsBuilder>().Entities
+            .Where(entity => regions.GetValueOrDefault(entity.Key)?.Path.Name == Uri.EscapeDataString(entity.Value));
+        var ofEntities = entities.SelectMany(entity => entity.Key.GetConstructors()).SelectMany(constructor => constructor.GetParameters());
         foreach (var parameter in new ServiceRequests(registered, services).Parameters.Concat(ofEntities))
         {
             var isOurs = parameter.ParameterType is { IsGenericType: true, ContainsGenericParameters: false } type
                 && type.GetGenericTypeDefinition() == typeof(Entities<>);
-            if (isOurs && parameter.ParameterType.GenericTypeArguments is [var entity] && !regions.Contains(entity))
+            if (isOurs && parameter.ParameterType.GenericTypeArguments is [var entity] && !regions.ContainsKey(entity))
                 throw new ConfigurationException($"{ServiceRequests.TextOf(parameter)}: call AddEntity<{entity.Name}>(name)");
         }
 

@@ -16,7 +16,7 @@ internal sealed class MessageCheck(ActorSystem system)
     /// <summary>About what Akka.Remote adds to a message, with the paths of its sender and its recipient.</summary>
     private const int EnvelopeBytes = 1_000;
 
-    private readonly bool _writesValues = system.Settings.Setup.Get<OnSingleNode>().HasValue;
+    public bool IsOnSingleNode { get; } = system.Settings.Setup.Get<OnSingleNode>().HasValue;
 
     private long? FrameBytes => field ??= system.Settings.Config.GetByteSize(FrameSize);
 
@@ -29,9 +29,25 @@ internal sealed class MessageCheck(ActorSystem system)
         if (serializer is StoredOnlyJson)
             throw new SerializationException(StoredOnlyJson.Unnamed(message.GetType()));
         _ = Serialization.ManifestFor(serializer, message);     // a class may derive from one with a name
-        if (_writesValues && system.Serialization.Serialize(message).Length is var bytes && bytes > FrameBytes - EnvelopeBytes)
-            throw new SerializationException($"{message.GetType().Name} has {bytes} bytes: make it smaller, or raise {FrameSize}");
+        if (IsOnSingleNode || message is Status)                // a status may contain any object
+            Write(message);
         return message;
+    }
+
+    /// <summary>The failure as another node would get it. Null if its exception would not arrive with its type.</summary>
+    public Status.Failure? CopyOf(Status.Failure failure)
+    {
+        try
+        {
+            var bytes = Write(failure);
+            var serializer = system.Serialization.FindSerializerFor(failure);
+            var copy = system.Serialization.Deserialize(bytes, serializer.Identifier, Serialization.ManifestFor(serializer, failure));
+            return copy is Status.Failure { Cause: { } cause } arrived && cause.GetType() == failure.Cause.GetType() ? arrived : null;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)     // the application's exception runs its own code here
+        {
+            return null;
+        }
     }
 
     /// <summary>Checks the requests among <paramref name="types"/>, and their replies.</summary>
@@ -48,6 +64,14 @@ internal sealed class MessageCheck(ActorSystem system)
         ];
         if (faults.Count > 0)
             throw new ConfigurationException(string.Join("; ", faults));
+    }
+
+    private byte[] Write(object message)
+    {
+        var bytes = StoredOnlyJson.AsMessage(() => system.Serialization.Serialize(message));
+        if (bytes.Length > FrameBytes - EnvelopeBytes)
+            throw new SerializationException($"{message.GetType().Name} has {bytes.Length} bytes: make it smaller, or raise {FrameSize}");
+        return bytes;
     }
 
     private IEnumerable<string> FaultsOf(Type request, Type reply)

@@ -1,6 +1,8 @@
 using Actors.Persistence;
+using Actors.Replication.Operations;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
+using Akka.Event;
 using Akka.Hosting;
 
 namespace Actors;
@@ -16,10 +18,18 @@ internal sealed class RegionClient(ActorSystem system, string entity, Task<IActo
 
     public IActorRef Region => region.IsCompletedSuccessfully ? region.Result : throw NotStarted();
 
+    private ILoggingAdapter Log => field ??= Logging.GetLogger(system, typeof(EntityRef));
+
     public static RegionClient Of<TEntity>(ActorSystem system) =>
         new(system, typeof(TEntity).Name, ActorRegistry.For(system).GetAsync<TEntity>());
 
-    public void Tell(string id, object message) => Region.Tell(Envelope(id, message));
+    public void Tell(string id, object message)
+    {
+        var sender = ActorCell.GetCurrentSelfOrNoSender();
+        if (_check.IsOnSingleNode && sender is not null)
+            sender = new CheckedSender(sender, _check, Log);
+        Region.Tell(Envelope(id, message), sender);
+    }
 
     public async Task<TReply> AskAsync<TReply>(string id, object request, bool repeats, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -39,7 +49,13 @@ internal sealed class RegionClient(ActorSystem system, string entity, Task<IActo
         }
         catch (AskTimeoutException e)
         {
-            throw new AskTimeoutException($"{entity} '{id}' has not answered {request.GetType().Name}: {e.Message}");
+            var unanswered = new AskTimeoutException($"{entity} '{id}' has not answered {request.GetType().Name}: {e.Message}");
+            throw repeats ? unanswered.With(FailureMark.Repeatable) : unanswered;
+        }
+        catch (OperationFailedException e)
+        {
+            e.With(FailureMark.MayBeApplied);       // it tells of a call that the entity has made, and not of its other work
+            throw;
         }
     }
 

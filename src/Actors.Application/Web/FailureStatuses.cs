@@ -6,12 +6,14 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using static Microsoft.AspNetCore.Http.StatusCodes;
 
 namespace Actors;
 
-/// <summary>Answers a web request that has failed in a group or an entity. The status says whether a repetition can help.</summary>
+/// <summary>Answers a web request that has failed in a group or an entity. The answer says whether the call may have counted.</summary>
 /// <remarks>It hooks into the application's exception handler, into the page for developers, and into a handler of its own.</remarks>
 internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<FailureStatuses> log)
     : IExceptionHandler, IDeveloperPageExceptionFilter, IStartupFilter
@@ -26,30 +28,58 @@ internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<F
 
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
+        // The exception handler would turn the server's own refusals into 500, such as 413 for a large body.
+        if (exception is BadHttpRequestException refusal)
+        {
+            httpContext.Response.StatusCode = refusal.StatusCode;
+            return true;
+        }
+
         if (StatusOf(exception) is not { } status)
             return false;
-        log.LogWarning("a request gets the status {Status}: {Reason}", status, exception.Message);
-        await AnswerAsync(httpContext, status, detail: null).ConfigureAwait(false);
+        var level = status is Status500InternalServerError ? LogLevel.Error : LogLevel.Warning;
+        if (log.IsEnabled(level))
+            log.Log(level, "a request gets the status {Status}: {Reason}", status, TextOf(exception));
+        await AnswerAsync(httpContext, exception, status, detail: null).ConfigureAwait(false);
         return true;
     }
 
+    // The text of the exception may have data of the application, so only a developer gets it.
     public Task HandleExceptionAsync(ErrorContext errorContext, Func<ErrorContext, Task> next) =>
         StatusOf(errorContext.Exception) is { } status
-            ? AnswerAsync(errorContext.HttpContext, status, errorContext.Exception.Message)
+            ? AnswerAsync(errorContext.HttpContext, errorContext.Exception, status, TextOf(errorContext.Exception))
             : next(errorContext);
 
     private static int? StatusOf(Exception failure) => failure switch
     {
+        _ when failure.Has(FailureMark.InvalidEntityId) => Status400BadRequest,
         OperationFailedException { Outcome: Outcome.Failed or Outcome.TokenReused or Outcome.TooLarge } or InvalidRequestIdException =>
-            StatusCodes.Status422UnprocessableEntity,
-        OperationFailedException or AskTimeoutException or RequestMemoryFullException => StatusCodes.Status503ServiceUnavailable,
+            Status422UnprocessableEntity,
+        OperationFailedException or AskTimeoutException or RequestMemoryFullException or EntityFailedException { IsTransient: true } =>
+            Status503ServiceUnavailable,
+        EntityFailedException or FailureReplyException => Status500InternalServerError,
         _ => null,
     };
 
-    // The text of the exception may have data of the application, so only a developer gets it.
-    private async Task AnswerAsync(HttpContext context, int status, string? detail)
+    /// <summary>True only if no attempt of the failed call has taken effect, or still can.</summary>
+    private static bool IsNotApplied(Exception failure) => failure switch
     {
+        _ when failure.Has(FailureMark.InvalidEntityId) => true,
+        _ when failure.Has(FailureMark.MayBeApplied) => false,
+        OperationFailedException refusal => refusal.NotApplied,
+        _ => failure is RequestMemoryFullException,
+    };
+
+    private static string TextOf(Exception failure) =>
+        failure is FailureReplyException reply ? $"{reply.TypeName}: {reply.Message}" : failure.Message;
+
+    private async Task AnswerAsync(HttpContext context, Exception failure, int status, string? detail)
+    {
+        var isNotApplied = IsNotApplied(failure);
         context.Response.StatusCode = status;
-        await problems.TryWriteAsync(new() { HttpContext = context, ProblemDetails = { Detail = detail } }).ConfigureAwait(false);
+        if (isNotApplied && status is Status503ServiceUnavailable)
+            context.Response.Headers.RetryAfter = "1";
+        var problem = new ProblemDetails { Detail = detail, Extensions = { ["write"] = isNotApplied ? "not-applied" : "unknown" } };
+        await problems.TryWriteAsync(new() { HttpContext = context, ProblemDetails = problem }).ConfigureAwait(false);
     }
 }

@@ -23,7 +23,7 @@ internal sealed class FailoverPlugin(ActorSystem system, Gates gates) : ActorPro
         var cell = (ActorCell)context;
         HandOffRepeater.StartIfWorker(actor, cell, gates.Singletons);
         StateWriteRepeater.StartIfWriter(actor, cell);
-        if (cell.Mailbox is { MessageQueue: not GatedQueue } mailbox)
+        if (cell.Mailbox is { } mailbox && MailboxQueues.Find<GatedQueue>(mailbox) is null)
             Protect(actor, cell.Self, mailbox);
     }
 

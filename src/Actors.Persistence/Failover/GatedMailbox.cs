@@ -27,9 +27,12 @@ internal sealed class GatedDequeMailbox(Settings settings, Config config)
 }
 
 /// <summary>Wraps any queue, and keeps its messages while the gate is closed.</summary>
-internal sealed class GatedQueue(IActorRef actor, Gate gate, IMessageQueue queue) : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics
+internal sealed class GatedQueue(IActorRef actor, Gate gate, IMessageQueue queue)
+    : IMessageQueue, IQueueWrapper, IUnboundedDequeBasedMessageQueueSemantics
 {
     private Envelope? _held;        // taken from the queue, but not admitted
+
+    public IMessageQueue Inner => queue;
 
     public bool HasMessages => (_held is not null || queue.HasMessages) && gate.Admits(actor);
 

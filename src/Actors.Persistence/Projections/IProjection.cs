@@ -43,9 +43,10 @@ public abstract class DatabaseProjection(DbDataSource database) : IProjection
 
     /// <summary>True if a failure is not the event's fault. The event then comes again without limit, and is never skipped.</summary>
     /// <remarks>
-    /// By default, these are the time-outs, deadlocks and lost connections of PostgreSQL, MySQL, SQL Server and SQLite, and a group's
-    /// outcomes <c>Unavailable</c>, <c>Overloaded</c> and <c>Expired</c>. <c>Unknown</c> is not transient, because each retry could
-    /// apply the command again.
+    /// By default, these are the time-outs, deadlocks and lost connections of PostgreSQL, MySQL, SQL Server and SQLite, a group's
+    /// outcomes <c>Unavailable</c>, <c>Overloaded</c> and <c>Expired</c>, a full <see cref="RequestMemory"/>, and the time-out of
+    /// <c>AskRepeating</c>. <c>Unknown</c> and the time-out of a plain <c>Ask</c> are not transient, because each retry could apply the
+    /// command again.
     /// </remarks>
     protected virtual bool IsTransient(Exception failure) => TransientFailures.Include(failure);
 }

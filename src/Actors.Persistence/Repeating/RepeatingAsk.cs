@@ -1,4 +1,3 @@
-using Actors.Hosting;
 using Akka.Actor;
 
 namespace Actors.Persistence;
@@ -11,7 +10,7 @@ public static class RepeatingAsk
     /// The message may arrive several times. So it must be idempotent, or have an id that the entity gives to a
     /// <see cref="RequestMemory"/>. The default time-out is <c>akka.actor.ask-timeout</c>, or one minute if that is infinite.
     /// After silence, the message is sent after 1 s, after 2 s more, and then every 4 s, within a budget of about one repetition for ten
-    /// requests. After a removal, it is sent three times in 2 s.
+    /// requests. After a removal, it is sent three times in 2 s. A transient <see cref="EntityFailedException"/> counts as silence.
     /// </remarks>
     /// <param name="recipient">A shard region, or the proxy of a region or singleton.</param>
     /// <param name="message">The request.</param>
@@ -39,42 +38,14 @@ public static class RepeatingAsk
         if (cancellationToken.IsCancellationRequested)
             return Task.FromCanceled<T>(cancellationToken);
 
-        var system = SystemOf(recipient);
-        var ended = SystemEnd.Of(system).Ended;
-        if (ended.IsCancellationRequested)
-            return Task.FromException<T>(new AskTimeoutException("the request was not sent, because the actor system has ended"));
-
-        // All attempts have the same sender, so a late reply to an earlier one counts.
-        var repeater = AskRepeater.Of(system);
-        IActorRef? sender = null;
-        var reply = UntilEndAsync(recipient.Ask<T>(FirstAttempt, timeout, cancellationToken), ended);
-        repeater.Add(reply, () => recipient.Tell(message, sender));
-        return reply;
-
-        object FirstAttempt(IActorRef replyTo)
-        {
-            sender = replyTo;
-            return message;
-        }
+        return new RepeatedAsk<T>(SystemOf(recipient)).RunAsync(recipient, message, timeout, cancellationToken);
     }
 
-    private static async Task<T> UntilEndAsync<T>(Task<T> reply, CancellationToken ended)
-    {
-        try
-        {
-            return await reply.WaitAsync(ended).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException e) when (e.CancellationToken == ended)
-        {
-            throw new AskTimeoutException("the actor system has ended before a reply came: the request may still take effect");
-        }
-    }
-
-    private static ActorSystem SystemOf(IActorRef recipient)
+    private static ExtendedActorSystem SystemOf(IActorRef recipient)
     {
         ArgumentNullException.ThrowIfNull(recipient);
         return recipient is IInternalActorRef actor and not Nobody
-            ? actor.Provider.Guardian.Underlying.System
+            ? (ExtendedActorSystem)actor.Provider.Guardian.Underlying.System
             : throw new ArgumentException($"{recipient} belongs to no actor system: ask a shard region or a proxy", nameof(recipient));
     }
 }

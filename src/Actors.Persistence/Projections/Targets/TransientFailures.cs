@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Net.Sockets;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Akka.Actor;
 
 namespace Actors.Persistence.Projections;
 
@@ -15,6 +16,10 @@ internal static class TransientFailures
 
         // These retries have no limit, and the handler's command may have no token.
         OperationFailedException call when call.Outcome.MayRetry(isIdempotent: false) => true,
+        RequestMemoryFullException => true,
+
+        // The request of a plain Ask may have counted, and its entity may not recognize a repetition.
+        AskTimeoutException timeout when timeout.Has(FailureMark.Repeatable) => true,
         DbException { IsTransient: true } => true,
         DbException { InnerException: TimeoutException or IOException or SocketException } => true,
         DbException error when HasTransientState(error) || HasTransientCode(error) => true,

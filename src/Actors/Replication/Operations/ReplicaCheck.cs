@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using Actors.Membership;
 
 namespace Actors.Replication.Operations;
@@ -36,6 +37,19 @@ public sealed class OperationFailedException : Exception
 {
     /// <summary>Creates the exception with one line for the operator.</summary>
     public OperationFailedException(Outcome outcome, string message) : base(message) => Outcome = outcome;
+
+    // Akka.Remote needs this constructor and GetObjectData, so that an entity can pass the exception on to its caller.
+#pragma warning disable SYSLIB0051, CS0672
+    private OperationFailedException(SerializationInfo info, StreamingContext context) : base(info, context) =>
+        Outcome = (Outcome)info.GetInt32(nameof(Outcome));
+
+    /// <inheritdoc/>
+    public override void GetObjectData(SerializationInfo info, StreamingContext context)
+    {
+        base.GetObjectData(info, context);
+        info.AddValue(nameof(Outcome), (int)Outcome);
+    }
+#pragma warning restore SYSLIB0051, CS0672
 
     /// <summary>Failed: refused, and a retry is refused as well. Unknown: perhaps done. Unavailable, Overloaded: not done, try again later.</summary>
     public Outcome Outcome { get; }

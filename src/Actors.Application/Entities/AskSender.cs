@@ -1,0 +1,47 @@
+using System.Diagnostics.CodeAnalysis;
+using Akka.Actor;
+
+namespace Actors;
+
+/// <summary>The <c>Sender</c> that an entity sees for an ask. It knows whether the ask has its reply, and lets each reply travel.</summary>
+/// <param name="arrival">When the request has left the mailbox, by the scheduler's clock.</param>
+internal sealed class AskSender(IActorRef asker, object request, EntityQueue owner, TimeSpan arrival) : ForwardingRef(asker)
+{
+    private volatile object? _openRequest = request;
+    private volatile bool _isHandedOn;
+
+    /// <summary>Akka reads the path to send a reference to another node. A reply from there does not pass this object.</summary>
+    public override ActorPath Path
+    {
+        get
+        {
+            _isHandedOn = true;
+            return base.Path;
+        }
+    }
+
+    public EntityQueue Owner => owner;
+
+    public TimeSpan Arrival => arrival;
+
+    /// <summary>Null after the first reply.</summary>
+    public object? OpenRequest => _openRequest;
+
+    public bool WaitsForEntity => _openRequest is not null && !_isHandedOn;
+
+    /// <summary>The sender of an ask is a temporary actor, on any node and in any release.</summary>
+    public static bool IsAsk([NotNullWhen(true)] IActorRef? sender) => sender?.Path is { Depth: 2, Parent.Name: "temp" };
+
+    /// <summary>Does nothing if the entity has replied.</summary>
+    public void Fail(EntityFailure failure)
+    {
+        if (Interlocked.Exchange(ref _openRequest, null) is { } unanswered)
+            Target.Tell(failure.ReplyFor(owner.Entity, unanswered), ActorRefs.NoSender);
+    }
+
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        _openRequest = null;
+        Target.Tell(owner.Replies.Translate(message, isRemote: !Target.IsLocal), sender);
+    }
+}

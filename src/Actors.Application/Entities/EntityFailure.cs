@@ -1,0 +1,44 @@
+using System.Runtime.Serialization;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Akka.Actor;
+using Akka.Persistence;
+
+namespace Actors;
+
+/// <summary>Why an entity gives no reply.</summary>
+/// <param name="IsTransient">True when a repetition of the request may succeed without a change of the code.</param>
+internal sealed record EntityFailure(string Reason, bool IsTransient)
+{
+    public static EntityFailure Unhandled { get; } = new("it has no handler for this type", IsTransient: false);
+
+    public static EntityFailure Stopped { get; } = new("it has stopped", IsTransient: true);
+
+    public static EntityFailure OfHandler(Exception cause) => new($"its handler threw {TextOf(cause)}", IsTransient: false);
+
+    public static EntityFailure OfStart(Exception cause) =>
+        new($"its start threw {TextOf(cause)}", IsTransient: cause is RecoveryTimedOutException);
+
+    public static EntityFailure OfWrite(Exception cause) => new($"its write has failed with {TextOf(cause)}", IsOfJournal(cause));
+
+    /// <summary>A journal rejects an event that it can never store.</summary>
+    public static EntityFailure OfRejectedWrite(Exception cause) => OfWrite(cause) with { IsTransient = false };
+
+    public static EntityFailure OfRecovery(Exception cause) => new($"its recovery has failed with {TextOf(cause)}", IsOfJournal(cause));
+
+    /// <param name="entity">Such as <c>Cart 'ann'</c>.</param>
+    public Status.Failure ReplyFor(string entity, object request) =>
+        new(new EntityFailedException($"{entity} could not answer {request.GetType().Name}: {Reason}", IsTransient));
+
+    /// <summary>False for the usual faults of a serializer or an adapter. The failures of any plugin count as transient.</summary>
+    private static bool IsOfJournal(Exception? cause) => cause switch
+    {
+        null => true,
+        SerializationException or OperationFailedException { Outcome: Outcome.TooLarge } => false,
+        ArgumentException or FormatException or InvalidCastException or NullReferenceException => false,
+        KeyNotFoundException or NotSupportedException or NotImplementedException => false,
+        _ => IsOfJournal(cause.InnerException),
+    };
+
+    private static string TextOf(Exception cause) => $"{cause.GetType().Name}: {PortableReplies.MessageOf(cause).ReplaceLineEndings(" ")}";
+}

@@ -1,0 +1,96 @@
+using System.Reflection;
+using System.Text;
+using Actors.Persistence;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Akka.Actor;
+using Akka.Actor.Internal;
+using Akka.Cluster.Sharding;
+using Akka.Util;
+
+namespace Actors;
+
+/// <summary>Decides which ids an entity may have, and gives each its shard. Sharding itself takes the id out of an envelope.</summary>
+/// <param name="entity">The name of the entities' class.</param>
+internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtractor(shards)
+{
+    /// <summary>The other half of a persistence id is left for what the entity adds.</summary>
+    private const int MaxBytes = JournalClient.MaxIdBytes / 2;
+
+    private const string IdParameter = "id";
+
+    /// <summary>A region drops a message that has this shard.</summary>
+    private const string NoShard = "";
+
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    private static readonly ConstructorInfo? StartEntityAck =
+        typeof(ShardRegion).GetNestedType(nameof(StartEntityAck), BindingFlags.NonPublic)?.GetConstructor([typeof(string), typeof(string)]);
+
+    /// <summary>Set before the region starts.</summary>
+    public bool RemembersEntities { get; set; }
+
+    /// <exception cref="ArgumentException">The id is empty, or no valid text.</exception>
+    /// <exception cref="OperationFailedException">The id is too long.</exception>
+    public static void Check(string entity, string id)
+    {
+        if (string.IsNullOrEmpty(id))
+            throw Invalid($"the id of a {entity} needs at least one character");
+        try
+        {
+            if (StrictUtf8.GetByteCount(id) <= MaxBytes)
+                return;
+        }
+        catch (EncoderFallbackException)
+        {
+            // All such halves become the same character in an actor's name and on the wire.
+            throw Invalid($"the id of a {entity} has half of a surrogate pair: pass valid Unicode");
+        }
+
+        var tooLong = new OperationFailedException(Outcome.TooLarge, $"the id of a {entity} may have {MaxBytes} bytes");
+        throw tooLong.With(FailureMark.InvalidEntityId);
+    }
+
+    public override string? EntityId(object message) => null;
+
+    /// <remarks>It runs in each region that a message passes, so it also stops the messages of older nodes.</remarks>
+    public override string ShardId(string entityId, object? messageHint = null)
+    {
+        if (IsReserved(entityId))
+        {
+            Refuse(entityId, messageHint);
+            return NoShard;
+        }
+
+        try
+        {
+            return base.ShardId(entityId, messageHint);
+        }
+        catch (OverflowException) when (MurmurHash.StringHash(entityId) is int.MinValue)
+        {
+            return "0";     // Akka takes the absolute value of the hash, and its region would fail
+        }
+    }
+
+    private static ArgumentException Invalid(string reason) =>
+        new ArgumentException(reason, IdParameter).With(FailureMark.InvalidEntityId);
+
+    /// <summary>An entity's actor has its id as its name, and a shard has further children with these names.</summary>
+    private bool IsReserved(string id) => id switch
+    {
+        "HandOffStopper" => true,
+        "RememberEntitiesStore" or "RememberEntitiesStarter" => RemembersEntities,
+        _ => false,
+    };
+
+    private void Refuse(string id, object? message)
+    {
+        var sender = InternalCurrentActorCellKeeper.Current?.Sender;
+
+        // A shard forgets a remembered entity that has started in another shard.
+        if (message is ShardRegion.StartEntity && StartEntityAck is not null)
+            sender?.Tell(StartEntityAck.Invoke([id, NoShard]));
+        else if (AskSender.IsAsk(sender))
+            sender.Tell(new Status.Failure(Invalid($"a {entity} cannot have the id '{id}', because Akka's shards use it: take another")));
+    }
+}

@@ -1,0 +1,112 @@
+using Actors.Persistence.Failover;
+using Akka.Actor;
+using Akka.Dispatch;
+using Akka.Dispatch.MessageQueues;
+using Akka.Event;
+
+namespace Actors;
+
+/// <summary>Stands between an entity's mailbox and its actor. It takes the stop message, and gives each ask its own sender.</summary>
+/// <remarks>The dispatcher takes a message only when the one before is done, so the queue may look at the actor then.</remarks>
+internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityType type, string id)
+    : IMessageQueue, IQueueWrapper, IUnboundedDequeBasedMessageQueueSemantics
+{
+    private readonly OpenAsks _asks = new();
+    private GracefulStop? _stop;
+
+    /// <summary>Such as <c>Cart 'ann'</c>.</summary>
+    public string Entity => type.NameOf(id);
+
+    /// <summary>The current instance.</summary>
+    public ActorBase? Actor { get; set; }
+
+    public EntityFailures Failures { get; } = new();
+
+    public PortableReplies Replies => type.Replies;
+
+    public IMessageQueue Inner => inner;
+
+    public bool HasMessages => inner.HasMessages || Failures.IsDue;
+
+    public int Count => inner.Count;
+
+    private TimeSpan Now => type.Scheduler.MonotonicClock;
+
+    /// <summary>Null for an actor that is no entity.</summary>
+    public static EntityQueue? Of(ActorCell? actor) => MailboxQueues.Find<EntityQueue>(actor?.Mailbox);
+
+    public void Enqueue(IActorRef receiver, Envelope envelope) => inner.Enqueue(receiver, envelope);
+
+    public void EnqueueFirst(Envelope envelope) => ((IDequeBasedMessageQueueSemantics)inner).EnqueueFirst(envelope);
+
+    public bool TryDequeue(out Envelope envelope)
+    {
+        if (Failures.IsDue)
+            Failures.ReportDue();
+        while (inner.TryDequeue(out envelope))
+        {
+            if (envelope.Message is not StopEntity stop)
+            {
+                envelope = WithAskSender(envelope);
+                Failures.Watch(envelope);
+                return true;
+            }
+
+            if (MayStop(stop))
+            {
+                envelope = new Envelope(PoisonPill.Instance, envelope.Sender);
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    // The actor has put its stashes back into the mailbox.
+    public void CleanUp(IActorRef owner, IMessageQueue deadletters)
+    {
+        var left = new UnboundedMessageQueue();
+        inner.CleanUp(owner, left);
+        List<AskSender> waiting = [];
+        while (left.TryDequeue(out var dropped))
+        {
+            dropped = WithAskSender(dropped);
+            if (dropped.Sender is AskSender ask)
+                waiting.Add(ask);
+            deadletters.Enqueue(owner, dropped);
+        }
+
+        Actor = null;
+        _ = Failures.ReportStopAsync((IInternalActorRef)self, waiting);
+    }
+
+    private Envelope WithAskSender(Envelope envelope)
+    {
+        var isKnown = envelope.Sender is AskSender known && known.Owner == this;
+        if (isKnown || !AskSender.IsAsk(envelope.Sender) || envelope.Message is IAutoReceivedMessage)
+            return envelope;
+        var ask = new AskSender(envelope.Sender, envelope.Message, this, Now);
+        _asks.Add(ask);
+        return new Envelope(envelope.Message, ask);
+    }
+
+    private bool MayStop(StopEntity message)
+    {
+        var isSecondRequest = message == StopEntity.Request && _stop is not null;
+        if (isSecondRequest)
+            return false;
+
+        _stop ??= new GracefulStop(type.HandOffTime);
+        var work = inner.Count + GracefulStop.WorkInside(Actor) + _asks.CountAt(Now);
+        if (work == 0)
+            return true;
+        if (_stop.HasStalled(work, Now))
+        {
+            type.Log.Warning("{0} is stopped with unfinished commands, because it has made no progress for {1}", Entity, type.HandOffTime);
+            return true;
+        }
+
+        type.Scheduler.Advanced.ScheduleOnce(GracefulStop.CheckInterval, () => self.Tell(StopEntity.Check, ActorRefs.NoSender));
+        return false;
+    }
+}

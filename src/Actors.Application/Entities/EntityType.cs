@@ -1,0 +1,19 @@
+using Akka.Actor;
+using Akka.Event;
+
+namespace Actors;
+
+/// <summary>What all entities of one region on one node share.</summary>
+/// <param name="className">The name of the entities' class.</param>
+internal sealed class EntityType(ExtendedActorSystem system, string className)
+{
+    public PortableReplies Replies { get; } = new(system);
+
+    public IScheduler Scheduler => system.Scheduler;
+
+    public ILoggingAdapter Log { get; } = Logging.GetLogger(system, typeof(EntityRef));
+
+    public TimeSpan HandOffTime { get; } = system.Settings.Config.GetTimeSpan("akka.cluster.sharding.handoff-timeout");
+
+    public string NameOf(string id) => $"{className} '{id.ReplaceLineEndings(" ")}'";
+}

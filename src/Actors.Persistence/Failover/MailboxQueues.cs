@@ -1,0 +1,32 @@
+using System.Reflection;
+using Akka.Dispatch;
+using Akka.Dispatch.MessageQueues;
+
+namespace Actors.Persistence.Failover;
+
+/// <summary>A queue in front of another one. Senders and stashes that still have the inner queue fill the same one.</summary>
+internal interface IQueueWrapper
+{
+    IMessageQueue Inner { get; }
+}
+
+/// <summary>Wraps the queue of an existing mailbox, so that the actor keeps the type of mailbox that it has asked for.</summary>
+internal static class MailboxQueues
+{
+    private static readonly FieldInfo? Queue =
+        typeof(Mailbox).GetField($"<{nameof(Mailbox.MessageQueue)}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic);
+
+    public static bool CanReplace => Queue is not null;
+
+    /// <summary>Call it on the actor's own thread. It does nothing unless <see cref="CanReplace"/>.</summary>
+    public static void Replace(Mailbox mailbox, IMessageQueue wrapper) => Queue?.SetValue(mailbox, wrapper);
+
+    /// <summary>The queue of a type, at any depth of wrappers.</summary>
+    public static TQueue? Find<TQueue>(Mailbox? mailbox) where TQueue : class
+    {
+        var queue = mailbox?.MessageQueue;
+        while (queue is IQueueWrapper wrapper and not TQueue)
+            queue = wrapper.Inner;
+        return queue as TQueue;
+    }
+}

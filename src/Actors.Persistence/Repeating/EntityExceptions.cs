@@ -1,0 +1,48 @@
+using System.Runtime.Serialization;
+
+// Akka.Remote sends the fields of GetObjectData, and makes the exception with its serialization constructor.
+#pragma warning disable SYSLIB0051, CS0672
+
+namespace Actors;
+
+/// <summary>An entity could not answer a request. The outcome is unknown, because a handler may store events before it fails.</summary>
+/// <remarks>The message names the entity, the request and the cause. The log of the entity's node has the stack trace.</remarks>
+public sealed class EntityFailedException : Exception
+{
+    /// <summary>Makes a failure with its reason.</summary>
+    public EntityFailedException(string message, bool isTransient) : base(message) => IsTransient = isTransient;
+
+    private EntityFailedException(SerializationInfo info, StreamingContext context) : base(info, context) =>
+        IsTransient = info.GetInt32(nameof(IsTransient)) != 0;
+
+    /// <summary>True when the journal has failed, or the entity has stopped. False for a fault in the entity's code.</summary>
+    public bool IsTransient { get; }
+
+    /// <inheritdoc/>
+    public override void GetObjectData(SerializationInfo info, StreamingContext context)
+    {
+        base.GetObjectData(info, context);
+        info.AddValue(nameof(IsTransient), IsTransient ? 1 : 0);       // Akka.Remote has no serializer for a bool
+    }
+}
+
+/// <summary>Replaces an exception in an entity's <c>Status.Failure</c> that could not travel between nodes. It has its message.</summary>
+/// <remarks>The caller gets it on the entity's own node too, so a test sees what a cluster does.</remarks>
+public sealed class FailureReplyException : Exception
+{
+    /// <summary>Makes the replacement of an exception.</summary>
+    public FailureReplyException(string typeName, string message) : base(message) => TypeName = typeName;
+
+    private FailureReplyException(SerializationInfo info, StreamingContext context) : base(info, context) =>
+        TypeName = info.GetString(nameof(TypeName)) ?? "";
+
+    /// <summary>The name of the exception's class, without its namespace.</summary>
+    public string TypeName { get; }
+
+    /// <inheritdoc/>
+    public override void GetObjectData(SerializationInfo info, StreamingContext context)
+    {
+        base.GetObjectData(info, context);
+        info.AddValue(nameof(TypeName), TypeName);
+    }
+}

@@ -19,21 +19,21 @@ public sealed class ShadowingTests
     [Fact]
     public void A_search_finds_a_path_exactly_if_there_is_one()
     {
-        foreach (var (first, second, excluded) in Samples(Gen.Select(Pattern, Pattern, Pattern.Array[0, 3]), 2_000))
+        Gen.Select(Pattern, Pattern, Pattern.Array[0, 3]).Sample((first, second, excluded) =>
         {
             var found = new GlobSearch(10_000).Find(new(first), new(second), excluded.Select(pattern => new Glob(pattern)));
             var isRight = found is null ? !Fitting(first).Any(IsWanted) : found[0] == '/' && IsWanted(found);
             Assert.True(isRight, $"{first} and {second} without {string.Join(' ', excluded)}: {found}");
 
             bool IsWanted(string path) => Fits(first, path) && Fits(second, path) && !excluded.Any(other => Fits(other, path));
-        }
+        }, iter: 2_000);
     }
 
     [Fact]
     public void Each_path_of_a_guard_is_closed_or_an_exception_unless_a_warning_names_an_open_one()
     {
         var seen = new HashSet<(bool IsHidden, bool HasGap)>();
-        foreach (var (earlier, guarded) in Samples(Gen.Select(Pattern.Array[1, 3], Pattern), 300))
+        Gen.Select(Pattern.Array[1, 3], Pattern).Sample((earlier, guarded) =>
         {
             var (site, own) = (SiteOf(earlier, guarded), Fitting(guarded));
             var isHidden = own.IsSubsetOf(earlier.SelectMany(Fitting));
@@ -48,7 +48,7 @@ public sealed class ShadowingTests
             var named = Regex.Match(string.Join('\n', site.Settings.Shadowing.Warnings), @"does not act on (\S+),").Groups[1];
             Assert.True(named.Success ? gap.Contains(named.Value) : gap.Count == 0, example);
             seen.Add((isHidden, named.Success));
-        }
+        }, iter: 300);
 
         Assert.Equal([(false, false), (false, true), (true, false)], seen.Order());
     }
@@ -72,13 +72,6 @@ public sealed class ShadowingTests
         var site = SiteOf([.. exceptions, .. Enumerable.Range(0, 50).Select(i => $"*.type{i}"), "/api/*"], "/api/admin/*");
         Assert.Contains("is hidden by /api/*", Assert.Single(site.Settings.Shadowing.Warnings), StringComparison.Ordinal);
         Assert.Equal((true, false), (IsClosed(site, "/api/admin/a"), IsClosed(site, "/api/admin/public/reports/299/a")));
-    }
-
-    /// <summary>The seed of CsCheck's own <c>Sample</c> fixes only the first value.</summary>
-    private static IEnumerable<T> Samples<T>(Gen<T> values, int count)
-    {
-        var random = new PCG(stream: 1, seed: 1);
-        return Enumerable.Range(0, count).Select(i => values.Generate(random, null, out _));
     }
 
     private static Site SiteOf(string[] earlier, string guarded)

@@ -81,8 +81,7 @@ public sealed class HitTests : IAsyncLifetime
                     Assert.Equal((answers[1].Head.Split('\n')[0], answers[1].Body), (answers[2].Head.Split('\n')[0], answers[2].Body));
                 }
             },
-            iter: 100,
-            threads: 1);
+            iter: 100);
     }
 
     [Fact]

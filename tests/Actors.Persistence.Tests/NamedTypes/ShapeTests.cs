@@ -157,8 +157,7 @@ public sealed class ShapeTests(ShapeTests.Host host) : IClassFixture<ShapeTests.
                 Assert.DoesNotContain("secret", $"{refusal}");
                 RequireKept(cure.Shape, input, cured!);
             },
-            iter: 20,
-            threads: 1);
+            iter: 20);
     }
 
     [Fact]

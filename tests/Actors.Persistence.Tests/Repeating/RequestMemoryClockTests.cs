@@ -35,7 +35,7 @@ public sealed class RequestMemoryClockTests : IDisposable
     public Task No_request_counts_twice_and_the_snapshot_stays_small_and_safe_for_the_old_version() => InActorAsync(context =>
     {
         var acts = Gen.Frequency((6, Gen.Const(Act.Request)), (3, Gen.Const(Act.Wait)), (6, Gen.Enum<Act>()));
-        Gen.Select(acts, Spans, Gen.Int[-1, 1]).Array[0, 600].Sample(Run, iter: 300, threads: 1);
+        Gen.Select(acts, Spans, Gen.Int[-1, 1]).Array[0, 600].Sample(Run, iter: 300);
 
         void Run((Act, long, int)[] steps)
         {
@@ -70,7 +70,7 @@ public sealed class RequestMemoryClockTests : IDisposable
     {
         var errors = Gen.Select(Spans, Gen.Bool, (span, isAhead) => (isAhead ? 1 : -1) * (Hour + span));
         var pauses = Spans.Select(span => span % (30 * Day)).Array[0, 200];
-        Gen.Select(pauses, errors, Gen.Int[1, 600], Gen.Bool, Gen.Bool).Sample(Run, iter: 200, threads: 1);
+        Gen.Select(pauses, errors, Gen.Int[1, 600], Gen.Bool, Gen.Bool).Sample(Run, iter: 200);
 
         void Run(long[] pauses, long error, int seconds, bool saves, bool recovers)
         {

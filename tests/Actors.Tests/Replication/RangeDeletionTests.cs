@@ -33,7 +33,7 @@ public sealed class RangeDeletionTests
 
     [Fact, Gate]
     public void Reads_show_a_sorted_map_through_undos_flushes_and_a_look_ahead_and_the_hash_is_that_of_single_deletions() =>
-        Gen.Int.Sample(RunCommands, iter: 40, threads: 1);
+        Gen.Int.Sample(RunCommands, iter: 40);
 
     private static void RunCommands(int seed)
     {

@@ -168,8 +168,7 @@ public abstract class StoreContract : IDisposable
                     }
                 }
             },
-            iter: 200,
-            threads: 1);
+            iter: 200);
 
     // Short keys of few bytes, so that they collide and ranges hold something. Some end in a number of 8 bytes, as the keys of log entries do.
     private static readonly Gen<byte[]> Short = Gen.OneOf<byte>(0x00, 0x01, 0x7f, 0x80, 0xfe).Array[0, 2];

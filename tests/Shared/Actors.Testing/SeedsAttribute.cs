@@ -25,10 +25,13 @@ public sealed class SeedsAttribute(int count) : DataAttribute
             return Chosen(1);
         if (Tiers.Current is Tier.Gate)
             return Chosen(count / 5);
-        var seeds = Chosen(count, FromEnvironment("FIRST_SEED") ?? Random.Shared.Next(1_000_000, 1_000_000_000));
+        var seeds = Chosen(count, DrawFirst());
         Console.WriteLine($"a sweep of {seeds.Count} seeds begins at seed {seeds[0]}");
         return seeds;
     }
+
+    /// <summary>The first seed of a long test: a random one, or <c>FIRST_SEED</c>.</summary>
+    internal static int DrawFirst() => FromEnvironment("FIRST_SEED") ?? Random.Shared.Next(1_000_000, 1_000_000_000);
 
     private static int? FromEnvironment(string name)
     {

@@ -1,6 +1,5 @@
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json.Nodes;
+using static Actors.Cluster.Tests.ExpectedJson;
 
 namespace Actors.Cluster.Tests;
 
@@ -28,10 +27,12 @@ public abstract class ArchivedCluster(string archive, ITestOutputHelper output) 
     /// <summary>The process that has started first.</summary>
     private protected HttpNode First => _nodes[0].Http;
 
+    private bool HasTokens => Expected["tokens"] is not null;
+
     public async Task InitializeAsync()
     {
         Folder = await ReleasedArchive.UnpackAsync(archive, _scratch);
-        Expected = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(Folder, "expected.json")))!;
+        Expected = await ExpectedInAsync(Folder);
     }
 
     public Task DisposeAsync() => Task.CompletedTask;
@@ -49,16 +50,14 @@ public abstract class ArchivedCluster(string archive, ITestOutputHelper output) 
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>A value as <c>expected.json</c> has it: a long one is replaced by its hash.</summary>
-    internal static string Shortened(string value) =>
-        value.Length < 100 ? value : $"sha256 {Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)))[..16]}";
-
     protected Task StartNodesAsync()
     {
         foreach (var name in (string[])["n2", "n3", "n4"])
             StartMember(name);
-        return Task.WhenAll(_nodes.Select(node => node.Http.ReadyAsync()));
+        return ReadyAsync();
     }
+
+    protected Task ReadyAsync() => Task.WhenAll(_nodes.Select(node => node.Http.ReadyAsync()));
 
     protected void StartMember(string name, string settings = "") =>
         StartNode(name, $"cluster-id = \"{Expected["state"]!["id of the cluster"]}\"\n{settings}", seeds: 3);
@@ -105,17 +104,23 @@ public abstract class ArchivedCluster(string archive, ITestOutputHelper output) 
 
     private async Task RequireKeysAsync(string store, JsonNode expected)
     {
+        Assert.Equal(Texts(expected[store]!["keys"]), await KeysAsync(store));
+        Assert.Equal((string?)expected[store]!["expires"], (await SendAsync("GET", $"{store}/keys/orders/lasting?expiry=true")).Expires);
+    }
+
+    /// <summary>A line for each key, with its revision and its value.</summary>
+    protected async Task<IEnumerable<string>> KeysAsync(string store)
+    {
         var lines = new List<string>();
         for (var next = $"/v1/{store}/keys?limit=1000&values=true"; next is not null;)
         {
             var page = await ReadAsync(next["/v1/".Length..]);
             foreach (var entry in page["entries"]!.AsArray())
-                lines.Add($"{entry!["key"]} {entry["revision"]} {Shortened($"{entry["value"] ?? entry["valueBase64"]}")}");
+                lines.Add($"{Shortened($"{entry!["key"]}")} {entry["revision"]} {Shortened($"{entry["value"] ?? entry["valueBase64"]}")}");
             next = (string?)page["next"];
         }
 
-        Assert.Equal(Texts(expected[store]!["keys"]), lines.Order(StringComparer.Ordinal));
-        Assert.Equal((string?)expected[store]!["expires"], (await SendAsync("GET", $"{store}/keys/orders/lasting?expiry=true")).Expires);
+        return lines.Order(StringComparer.Ordinal);
     }
 
     private async Task RequireMetadataAsync(JsonNode state)
@@ -154,14 +159,14 @@ public abstract class ArchivedCluster(string archive, ITestOutputHelper output) 
     private protected Task<Answer> SendAsync(
         string method, string path, string token = "admin", string? idempotencyKey = null, string? body = null)
     {
-        List<(string, string)> headers = [("Authorization", $"Bearer {Expected["tokens"]![token]}")];
+        List<(string, string)> headers = HasTokens ? [("Authorization", $"Bearer {Expected["tokens"]![token]}")] : [];
         if (idempotencyKey is not null)
             headers.Add(("Idempotency-Key", idempotencyKey));
         return RealCluster.UntilAsync($"an answer to {method} {path}", async () =>
             await First.SendAsync(new(method), $"/v1/{path}", body, [.. headers]) is { Status: not 503 } answer ? answer : null);
     }
 
-    private LoggedProcess StartNode(string name, string settings, int seeds)
+    private protected LoggedProcess StartNode(string name, string settings, int seeds)
     {
         var port = Port + _nodes.Count;
         File.WriteAllText(Path.Combine(Folder, $"{name}.conf"), $$"""
@@ -169,7 +174,8 @@ public abstract class ArchivedCluster(string archive, ITestOutputHelper output) 
             actors {
               node = {{name}}, address = "127.0.0.1:{{port}}", data-directory = data/{{name}}
               seeds = [{{string.Join(", ", Enumerable.Range(Port, seeds).Select(seed => $"\"127.0.0.1:{seed}\""))}}]
-              http { port = {{port + MaxNodes}}, tokens = tokens }
+              http.port = {{port + MaxNodes}}
+              {{(HasTokens ? "http.tokens = tokens" : "")}}
               {{settings}}
             }
             """);

@@ -12,7 +12,7 @@ public sealed class FourthReleaseTests(ITestOutputHelper output) : ArchivedClust
 
     private readonly int _viewers = Ports.FreeInARow(2);
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_nodes_open_all_their_data_at_new_addresses_and_take_new_writes()
     {
         await StartNodesAsync();

@@ -15,6 +15,9 @@ internal static class ReleasedArchive
     /// <summary>The archive with an edge that has rules, and with an application from the template.</summary>
     public const string Fourth = $"data-{ReleasedCommit.Fourth}.tar.gz";
 
+    /// <summary>The archive with increments, an application with entities, and a journal that was imported from SQL.</summary>
+    public const string Fifth = $"data-{ReleasedCommit.Fifth}.tar.gz";
+
     public static string Folder => Path.Combine(SourceTree.Root, "tests", "Actors.Cluster.Tests", "Released");
 
     /// <summary>Unpacks an archive and returns its one folder.</summary>

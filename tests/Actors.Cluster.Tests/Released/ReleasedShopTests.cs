@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using static Actors.Cluster.Tests.ExpectedJson;
 
 namespace Actors.Cluster.Tests;
 
@@ -20,7 +20,7 @@ public sealed class ReleasedShopTests(ReleasedShopBuild build, ITestOutputHelper
     public async Task InitializeAsync()
     {
         _folder = await ReleasedArchive.UnpackAsync(ReleasedArchive.Fourth, _scratch);
-        _expected = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(_folder, "expected.json")))!;
+        _expected = await ExpectedInAsync(_folder);
         _payments = await LoopbackServer.StartAsync(context =>
         {
             var key = Uri.UnescapeDataString($"{context.Request.Headers["Idempotency-Key"]}");
@@ -72,30 +72,6 @@ public sealed class ReleasedShopTests(ReleasedShopBuild build, ITestOutputHelper
         await RequireWorkAsync(shop);
     }
 
-    private static void RequireSame(JsonNode? expected, object? found)
-    {
-        var actual = JsonSerializer.SerializeToNode(found);
-        Assert.True(JsonNode.DeepEquals(expected, actual), $"expected {expected?.ToJsonString()}\nbut found {actual?.ToJsonString()}");
-    }
-
-    private static async Task BecomesAsync<T>(string json, Func<Task<T>> read)
-    {
-        var expected = JsonNode.Parse(json);
-        JsonNode? found = null;
-        try
-        {
-            await RealCluster.UntilAsync(json, async () =>
-            {
-                found = JsonSerializer.SerializeToNode(await read());
-                return JsonNode.DeepEquals(expected, found) ? json : null;
-            });
-        }
-        catch (TimeoutException e)
-        {
-            Assert.Fail($"{e.Message}\nbut found {found}");
-        }
-    }
-
     private static async Task RequireProjectionsAsync(ReleasedShop shop)
     {
         await BecomesAsync("""["paused", "paused"]""", () => shop.SlicesAsync("deposits", "state"));
@@ -128,15 +104,7 @@ public sealed class ReleasedShopTests(ReleasedShopBuild build, ITestOutputHelper
         await shop.CommandAsync("tickets", "sell", new() { ["guest"] = "di", ["price"] = 9.75 });
         Assert.Equal(["bob", "di", "ann"], (await shop.WebAsync("GET", "tickets/0")).AsArray().GetValues<string>().Take(3));
         Assert.Equal(3, (int)await shop.WebAsync("POST", "visits/home?once=3"));
-
-        foreach (var group in (string[])["tickets", "persistence", "demand", "visits", "orders.s1"])
-        {
-            await BecomesAsync($$"""{ "agree": true, "replicas": {{shop.Count}} }""", async () =>
-            {
-                var result = JsonNode.Parse(await shop.PostAsync($"groups/{group}/verify"))!;
-                return new { agree = result["agree"], replicas = result["replicas"]!.AsArray().Count };
-            });
-        }
+        await shop.RequireAgreementAsync("tickets", "persistence", "demand", "visits", "orders.s1");
     }
 
     private ReleasedShop Start(int count, string settings) =>

@@ -1,0 +1,48 @@
+namespace Actors.Cluster.Tests;
+
+/// <summary>The unchanged code of an archived application, compiled against the current libraries.</summary>
+/// <param name="name">The name of its program. Its folder in the archive has that name in lower case.</param>
+/// <param name="librariesOf">A project that needs the same libraries.</param>
+public abstract class ArchivedBuild(string archive, string name, string librariesOf) : IAsyncLifetime, IDisposable
+{
+    private readonly Scratch _scratch = new();
+
+    public IReadOnlyList<string> CommandLine => [NodeProgram.DotNet, "exec", _scratch.File($"bin/{name}.dll"), "--contentRoot", Output];
+
+    private string Output => _scratch.File("bin");
+
+    public async Task InitializeAsync()
+    {
+        var libraries = Path.Combine(SourceTree.Root, librariesOf, "bin", SourceTree.Configuration, "net10.0");
+        var folder = await ReleasedArchive.UnpackAsync(archive, _scratch);
+        string[] build =
+        [
+            NodeProgram.DotNet, "build", name.ToLowerInvariant(), "--configuration", "Release", "--output", Output,
+            "--disable-build-servers", "-p:RunAnalyzers=false", $"-p:Libraries={libraries}",
+        ];
+        await NodeProgram.RunAsync(build, folder).SucceedsAsync();
+
+        File.Copy(Path.Combine(libraries, $"{Path.GetFileName(librariesOf)}.deps.json"), Path.Combine(Output, $"{name}.deps.json"));
+        foreach (var file in Directory.EnumerateFiles(libraries, "*", SearchOption.AllDirectories))
+        {
+            var copy = new FileInfo(Path.Combine(Output, Path.GetRelativePath(libraries, file)));
+            copy.Directory!.Create();
+            if (!copy.Exists)
+                File.Copy(file, copy.FullName);
+        }
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    public void Dispose()
+    {
+        _scratch.Dispose();
+        GC.SuppressFinalize(this);
+    }
+}
+
+public sealed class ReleasedShopBuild() : ArchivedBuild(ReleasedArchive.Fourth, "Shop", "docs/samples/Actors.Bank");
+
+public sealed class EntityShopBuild() : ArchivedBuild(ReleasedArchive.Fifth, "Shop", "docs/samples/Actors.Bank");
+
+public sealed class ImportedJournalBuild() : ArchivedBuild(ReleasedArchive.Fifth, "Moved", "tests/Shared/Actors.SqlLibraries");

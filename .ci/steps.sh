@@ -2,42 +2,73 @@
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
 
-# A test that lacks a tool or root fails, instead of skipping itself.
+# The caller's CI=true. From here on it is always set: a test that lacks a tool or root fails, instead of skipping itself.
+skips_nothing=${CI:-false}
 export CI=true
 
-passed=0 failed=0 times=() failures=()
+# Steps run side by side, so their results are collected in files.
 scratch=$(mktemp -d) || exit 1
-log=$scratch/log
 trap 'rm -rf "$scratch"' EXIT
+touch "$scratch"/{results,failures}
 
-# The sum of one column of the summaries in the log, such as "Passed!  - Failed:     0, Passed:   646, Skipped:     0, Total:   646".
-sum() { grep -oE "$1: +[0-9]+, (Passed|Skipped|Total)" "$log" | awk '{ sum += $2 } END { print sum + 0 }'; }
+# sum COLUMN LOG: of the summaries, such as "Passed!  - Failed:     0, Passed:   646, Skipped:     0, Total:   646".
+sum() { grep -aoE "$1: +[0-9]+, (Passed|Skipped|Total)" "$2" | awk '{ sum += $2 } END { print sum + 0 }'; }
+
+# record NAME SECONDS PASSED FAILED
+record() { printf '%s\t%d\t%d\t%d\n' "$@" >>"$scratch/results"; }
+
+forget_passed() { awk -F '\t' -v OFS='\t' '{ $3 = 0; print }' "$scratch/results" >"$scratch/rest" && mv "$scratch"/{rest,results}; }
 
 # step NAME COMMAND...: runs the command, and counts its tests. A step that fails without a failed test counts as one failure.
 step() {
-  local name=$1 began=$SECONDS code count
+  local name=$1 began=$SECONDS log code failed
   shift
+  log=$(mktemp -p "$scratch")
   echo "== $name"
   "$@" 2>&1 | tee "$log"
   code=${PIPESTATUS[0]}
-  count=$(sum Failed)
-  passed=$((passed + $(sum Passed)))
-  if [ "$code" -ne 0 ] || [ "$count" -gt 0 ]; then
-    code=1
-    failed=$((failed + (count > 0 ? count : 1)))
-    failures+=("The step '$name' failed." "$(grep -A 6 -E '^  Failed ' "$log" | cut -c 1-400)")
-  fi
-  times+=("$(printf '%5d s  %s' $((SECONDS - began)) "$name")")
-  return "$code"
+  step_passed=$(sum Passed "$log") failed=$(sum Failed "$log")
+  [ "$code" -eq 0 ] || [ "$failed" -gt 0 ] || failed=1
+  record "$name" $((SECONDS - began)) "$step_passed" "$failed"
+  [ "$failed" -gt 0 ] || return 0
+  { echo "The step '$name' failed."; grep -aA 6 -E '^  Failed ' "$log" | cut -c 1-400; } >>"$scratch/failures"
+  return 1
+}
+
+# side_by_side FUNCTION ARGUMENT...: calls the function with each argument, one call for each core at a time. It fails if a step has failed.
+side_by_side() {
+  local function=$1 argument
+  shift
+  for argument; do
+    while [ "$(jobs -pr | wc -l)" -ge "$(nproc)" ]; do wait -n; done
+    touch "$scratch/running-$argument"
+    { "$function" "$argument"; rm "$scratch/running-$argument"; } &
+  done
+  wait
+  for argument; do
+    [ ! -f "$scratch/running-$argument" ] || step "$argument has ended without a result" false
+  done
+  [ ! -s "$scratch/failures" ]
 }
 
 # The logs of a failed test are long, so the end of the output repeats each name and error.
 finish() {
-  printf '%s\n' "${failures[@]}" "${times[@]}"
-  printf '%5d s  in all\n' "$SECONDS"
-  echo "$passed passed, $failed failed"
-  exit $((failed > 0))
+  cat "$scratch/failures"
+  awk -F '\t' -v all="$SECONDS" '
+    { printf "%5d s  %s\n", $2, $1; passed += $3; failed += $4 }
+    END { printf "%5d s  in all\n%d passed, %d failed\n", all, passed, failed; exit failed > 0 }' "$scratch/results"
+  exit
 }
+
+# require_parts PART...: each must be in the array 'all'.
+require_parts() {
+  local part
+  for part; do
+    [[ " ${all[*]} " == *" $part "* ]] || { echo "there is no part '$part'; choose from: ${all[*]}" >&2; exit 2; }
+  done
+}
+
+build() { dotnet build Actors.sln --nologo -v minimal "$@"; }
 
 # tests ARGUMENT...: dotnet test. It also fails when no test ran, and when a test was skipped.
 tests() {
@@ -72,9 +103,4 @@ install_tools() {
 
   # The history tells which files are new, and the tests of upgrades build the releases from it.
   [ "$(git rev-parse --is-shallow-repository)" != true ] || git fetch --quiet --unshallow
-}
-
-# prepare [ARGUMENT...]: the arguments are those of the build.
-prepare() {
-  step "install" install_tools && step "build" dotnet build Actors.sln --nologo -v minimal "$@" || finish
 }

@@ -3,6 +3,7 @@ using Akka.Configuration.Hocon;
 namespace Actors.Persistence.Tests;
 
 /// <summary>Akka ignores a setting that nobody reads. So after a rename, a user would get the default without a word.</summary>
+[Trait("Part", "checks")]
 public sealed class ApprovedSettingsTests
 {
     [Fact]

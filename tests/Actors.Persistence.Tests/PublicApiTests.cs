@@ -3,6 +3,7 @@ using PublicApiGenerator;
 
 namespace Actors.Persistence.Tests;
 
+[Trait("Part", "checks")]
 public sealed class PublicApiTests
 {
     [Theory]

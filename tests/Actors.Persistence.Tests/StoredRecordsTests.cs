@@ -10,6 +10,7 @@ using static Actors.Testing.StoredBytes;
 namespace Actors.Persistence.Tests;
 
 /// <summary>The bytes that the journal and the leases write into the log and the state of their groups.</summary>
+[Trait("Part", "checks")]
 public sealed class StoredRecordsTests
 {
     /// <summary>The rest of a longer record is the content of a user.</summary>

@@ -4,6 +4,7 @@ using Actors.Node.Commands;
 namespace Actors.Tests.Api;
 
 /// <summary>The commands of the program with all that they take.</summary>
+[Trait("Part", "checks")]
 public sealed class CommandLineTests
 {
     [Fact]

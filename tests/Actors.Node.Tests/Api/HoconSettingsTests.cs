@@ -8,6 +8,7 @@ namespace Actors.Tests.Api;
 
 /// <summary>The settings of the blocks <c>actors</c> and <c>edge</c>, and the words that some of them take.</summary>
 /// <remarks>The list comes from the code itself: from its error messages about unknown settings and words.</remarks>
+[Trait("Part", "checks")]
 public sealed class HoconSettingsTests
 {
     private const string Unknown = "zzzzzzzzzzzz";

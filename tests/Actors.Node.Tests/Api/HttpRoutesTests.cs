@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Routing;
 namespace Actors.Tests.Api;
 
 /// <summary>The methods and paths that a node answers.</summary>
+[Trait("Part", "checks")]
 public sealed class HttpRoutesTests
 {
     [Fact]

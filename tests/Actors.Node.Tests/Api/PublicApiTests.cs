@@ -5,6 +5,7 @@ using PublicApiGenerator;
 namespace Actors.Tests.Api;
 
 /// <summary>What each package shows to its users.</summary>
+[Trait("Part", "checks")]
 public sealed class PublicApiTests
 {
     [Theory]

@@ -24,6 +24,7 @@ namespace Actors.Tests.Api;
 
 /// <summary>The bytes of everything that a node writes to its disk and into a backup, one example of each.</summary>
 /// <remarks>The rule that they follow is in <c>src/Actors/Storage/README.md</c>, under Stored records.</remarks>
+[Trait("Part", "checks")]
 public sealed class StoredRecordsTests
 {
     private const long Time = 1_800_000_000_000;

@@ -5,6 +5,7 @@ using Actors.Wire;
 namespace Actors.Tests.Api;
 
 /// <summary>The texts that are in replicated state or in backups, and that code compares.</summary>
+[Trait("Part", "checks")]
 public sealed class StoredTextsTests
 {
     private static readonly string[] Packages = ["Actors", "Actors.Edge", "Actors.Hosting", "Actors.Persistence"];

@@ -1,6 +1,7 @@
 namespace Actors.Tests.Notices;
 
 /// <summary>The tool ships libraries of others only with their notices, and only under licenses that allow it.</summary>
+[Trait("Part", "checks")]
 public sealed class ThirdPartyNoticesTests
 {
     // They ask for no more than a notice.

@@ -9,6 +9,7 @@ using static Actors.Testing.StoredBytes;
 namespace Actors.Tests.Api;
 
 /// <summary>The bytes in which the cluster keeps what the program of a node has and lacks.</summary>
+[Trait("Part", "checks")]
 public sealed class StoredProgramRecordsTests
 {
     [Fact]

@@ -9,6 +9,7 @@ using static Actors.Testing.StoredBytes;
 namespace Actors.Tests.Api;
 
 /// <summary>The bytes that a restore leaves in the root and in its groups.</summary>
+[Trait("Part", "checks")]
 public sealed class StoredRestoreRecordsTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using static Actors.Testing.StoredBytes;
 namespace Actors.Tests.Api;
 
 /// <summary>The bytes of the root, and of what a data folder keeps about its cluster.</summary>
+[Trait("Part", "checks")]
 public sealed class StoredRootRecordsTests
 {
     [Fact]

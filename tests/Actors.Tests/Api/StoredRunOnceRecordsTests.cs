@@ -11,6 +11,7 @@ using static Actors.Testing.StoredBytes;
 namespace Actors.Tests.Api;
 
 /// <summary>The bytes that a state machine which runs once leaves in the log, in the state, and in the file <c>calls</c>.</summary>
+[Trait("Part", "checks")]
 public sealed class StoredRunOnceRecordsTests
 {
     private const long Time = 1_800_000_000_000;

@@ -9,6 +9,7 @@ namespace Actors.Tests.Architecture;
 /// Checks which folders of the library use each other, and what its actors must not do. The tests read the compiled library, so they also find types with a
 /// full name.
 /// </summary>
+[Trait("Part", "checks")]
 public sealed class ArchitectureTests
 {
     private static readonly Assembly Library = typeof(ActorsConfig).Assembly;

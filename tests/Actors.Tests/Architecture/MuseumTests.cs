@@ -27,7 +27,7 @@ public sealed class MuseumTests
 
     private static readonly Sources OnlySample = new(new Dictionary<string, string> { ["Sample.cs"] = Sample });
 
-    [Fact, Gate]
+    [Fact, Gate, Trait("Part", "checks")]
     public void Every_mistake_fits_the_source_and_has_a_seed()
     {
         var (sources, exhibits) = (Sources.In(ManualPage.FileOf("src")), Exhibit.In(ManualPage.FileOf("tests/Museum/Mistakes")));

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Actors.Tests.Architecture;
 
 /// <summary>What differs between operating systems stays in the folder <c>Platform</c> of each project.</summary>
+[Trait("Part", "checks")]
 public sealed partial class PlatformSeamTests
 {
     [Fact, Gate]

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Actors.Tests.Manual;
 
 /// <summary>The manual is complete: its links lead somewhere, and it names what the approved files promise.</summary>
+[Trait("Part", "checks")]
 public sealed partial class ManualTests
 {
     [Fact]

@@ -13,7 +13,7 @@ public sealed partial class DurableTests
         Assert.StartsWith("fsync of /dev/null: ", Assert.Throws<IOException>(() => Durable.Sync(file)).Message, StringComparison.Ordinal);
     }
 
-    [Fact, Gate]
+    [Fact, Gate, Trait("Part", "checks")]
     public void No_file_of_the_product_syncs_through_the_runtime_which_hides_a_failure()
     {
         var syncing = Directory.EnumerateFiles(ManualPage.FileOf("src"), "*.cs", SearchOption.AllDirectories)

@@ -1,0 +1,80 @@
+namespace Actors.Cluster.Tests;
+
+/// <summary>A repository with the real <c>.ci/run</c> and two test projects. Scripts stand in for the tools, and log their calls.</summary>
+/// <remarks>A tool fails while a file says so, as in "Two fails". It edits a source while a file says "Two edits".</remarks>
+internal sealed class SmallCheckout : IDisposable
+{
+    private const string Tool = """
+        #!/usr/bin/env bash
+        case "$(basename "$0") $*" in
+          'lint csharp') call=format ;;
+          'dotnet build'*) call=build; echo "$*" >../build ;;
+          'dotnet test'*Part=checks) call=checks ;;
+          'dotnet test'*) call=$(basename "$3" .Tests) ;;
+          'dotnet run'*) call=museum ;;
+          *) exit 0 ;;
+        esac
+        echo "$call" >>../calls
+        if grep -rqs "$call edits" src docs tests; then echo >>src/Library.cs; fi
+        failed=$(grep -rs "$call fails" src docs tests | wc -l)
+        case $call in
+          checks | One | Two) echo "Failed: $failed, Passed: 10, Skipped: 0, Total: 10" ;;
+          museum) echo "3 mistakes caught, $failed not caught" ;;
+        esac
+        exit "$failed"
+        """;
+
+    private readonly Scratch _scratch = new();
+
+    public SmallCheckout()
+    {
+        Needs.GnuTools();
+        Needs.RequireOnLinux(Needs.OnPath("git"), "git");
+        foreach (var file in (string[])[".ci/run", ".ci/steps.sh", ".ci/cache.sh", ".gitignore"])
+            Write(file, File.ReadAllText(Path.Combine(SourceTree.Root, file)));
+        string[] tools = [".ci/lint", ".ci/left-out", "../tools/dotnet", "../tools/apt-get", "../tools/dpkg-query", "../tools/node"];
+        foreach (var tool in tools)
+            Write(tool, Tool);
+        SystemTool.Run(["chmod", "+x", .. tools.Append(".ci/run").Select(PathOf)]);
+        Write("src/Library.cs", "");
+        Write("docs/page.md", "");
+        Write("tests/One.Tests/Tests.cs", """[Trait("Part", "checks")]""");
+        Write("tests/Two.Tests/Tests.cs", "");
+        Git("init", "--quiet");
+        Commit();
+    }
+
+    /// <summary>The arguments of the last build.</summary>
+    public string LastBuild => File.ReadAllText(_scratch.File("build"));
+
+    public string PathOf(string file) => Path.GetFullPath(file, _scratch.File("checkout"));
+
+    public void Write(string file, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(PathOf(file))!);
+        File.WriteAllText(PathOf(file), text);
+    }
+
+    public void Commit()
+    {
+        Git("add", "--all");
+        Git("-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "--quiet", "--allow-empty", "--message", "Change");
+    }
+
+    /// <summary>Returns the calls in alphabetical order, and the last line of the output.</summary>
+    /// <param name="command">A line for the shell.</param>
+    public async Task<(string Calls, string Summary)> RunAsync(string command = ".ci/run")
+    {
+        Write("../calls", "");
+        string[] shell = ["bash", "-c", $"unset CI; PATH=$PWD/../tools:$PATH; {command}"];
+        var result = await NodeProgram.RunAsync(shell, PathOf("."));
+        var summary = result.Output.TrimEnd().Split('\n')[^1];
+        Assert.True(result.ExitCode == (summary.EndsWith(" 0 failed", StringComparison.Ordinal) ? 0 : 1), $"{result}");
+        var calls = await File.ReadAllLinesAsync(_scratch.File("calls"));
+        return (string.Join(' ', calls.Order(StringComparer.OrdinalIgnoreCase)), summary);
+    }
+
+    public void Dispose() => _scratch.Dispose();
+
+    private void Git(params string[] arguments) => SystemTool.Run(["git", "-C", PathOf("."), .. arguments]);
+}

@@ -28,17 +28,17 @@ internal static class SeededSamples
         }
     }
 
-    public static async Task SampleAsync<T>(this Gen<T> gen, Func<T, Task> assert, long iter = Default)
+    public static async Task SampleAsync<T>(this Gen<T> gen, Func<T, Task> assert, long iter = Default, Func<T, string>? print = null)
     {
         foreach (var seed in Seeds(iter))
         {
             try
             {
-                await Check.SampleAsync(gen, assert, seed: seed, iter: 1, threads: 1);
+                await Check.SampleAsync(gen, assert, seed: seed, iter: 1, threads: 1, print: print);
             }
             catch (CsCheckException)
             {
-                await Check.SampleAsync(gen, assert, seed: seed, iter: iter, threads: 1);
+                await Check.SampleAsync(gen, assert, seed: seed, iter: iter, threads: 1, print: print);
                 throw;
             }
         }
@@ -119,6 +119,14 @@ internal static class SeededSamples
     public static Task SampleAsync<T1, T2, T3, T4>(
         this Gen<(T1, T2, T3, T4)> gen, Func<T1, T2, T3, T4, Task<bool>> holds, long iter = Default) =>
         gen.SampleAsync(v => holds(v.Item1, v.Item2, v.Item3, v.Item4), iter);
+
+    public static Task SampleAsync<T1, T2, T3, T4, T5>(
+        this Gen<(T1, T2, T3, T4, T5)> gen, Func<T1, T2, T3, T4, T5, Task> assert, long iter = Default) =>
+        gen.SampleAsync(v => assert(v.Item1, v.Item2, v.Item3, v.Item4, v.Item5), iter);
+
+    public static Task SampleAsync<T1, T2, T3, T4, T5>(
+        this Gen<(T1, T2, T3, T4, T5)> gen, Func<T1, T2, T3, T4, T5, Task<bool>> holds, long iter = Default) =>
+        gen.SampleAsync(v => holds(v.Item1, v.Item2, v.Item3, v.Item4, v.Item5), iter);
 
     private static int ChooseFirstSeed()
     {

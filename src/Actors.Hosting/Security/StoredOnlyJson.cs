@@ -14,12 +14,12 @@ namespace Actors.Hosting;
 internal sealed class StoredOnlyJson(ExtendedActorSystem system, Config settings) : NewtonSoftJsonSerializer(system, settings)
 {
     [ThreadStatic]
-    private static bool _isTrial;
+    private static bool IsTrial;
 
     public override int Identifier => 1;
 
     private static bool IsMessage =>
-        _isTrial || InternalCurrentActorCellKeeper.Current?.Props.Type.Namespace is "Akka.Remote" or "Akka.Delivery.Internal";
+        IsTrial || InternalCurrentActorCellKeeper.Current?.Props.Type.Namespace is "Akka.Remote" or "Akka.Delivery.Internal";
 
     /// <summary>The reason why a type without a serializer of its own is not sent.</summary>
     public static string Unnamed(Type type) => $"{type} has no declared name: give it [Name(\"a-name\")], or put it into a record with one";
@@ -27,15 +27,15 @@ internal sealed class StoredOnlyJson(ExtendedActorSystem system, Config settings
     /// <summary>Runs a conversion under the rules of a message between processes, to learn whether it could travel.</summary>
     public static T AsMessage<T>(Func<T> convert)
     {
-        var wasTrial = _isTrial;
-        _isTrial = true;
+        var wasTrial = IsTrial;
+        IsTrial = true;
         try
         {
             return convert();
         }
         finally
         {
-            _isTrial = wasTrial;
+            IsTrial = wasTrial;
         }
     }
 

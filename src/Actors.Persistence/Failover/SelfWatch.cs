@@ -35,7 +35,7 @@ internal sealed class SelfWatch(IMembers members, AdaptiveTimeout times)
     private TimeSpan Timeout => new(Math.Max(times.Timeout.Ticks, GossipsPerTimeout * members.GossipInterval.Ticks));
 
     /// <param name="passed">See <see cref="AdaptiveTimeout.OnTick"/>.</param>
-    /// <param name="hasBrokenLink">True while the roster has a broken link. Akka shows none that only others observe of this member.</param>
+    /// <param name="hasBrokenLink">True while the roster has one. Akka does not tell a member that others miss it.</param>
     public void Tick(TimeSpan passed, bool hasBrokenLink)
     {
         // Behind a broken link, a restart would not help.

@@ -123,12 +123,12 @@ internal sealed class SimRoster : IDisposable
     {
         if (cause is not null)
             Reasons.TryAdd(run, cause.Reason);
-        if (!cluster.ContainsKey(run))
+        if (!cluster.TryGetValue(run, out var seen))
             return;
         if (this[SimRun.NodeOf(run)] is var removed && removed.Self == run && removed.Cluster == cluster)
             (removed.Cluster, removed.IsRemoved) = (new Dictionary<string, SeenMember>(cluster), true);
         if (cluster.Values.Any(member => member.IsJoining))     // the view of a half-joined run has no leader that would remove it
-            cluster[run] = cluster[run] with { Status = MemberStatus.Down };
+            cluster[run] = seen with { Status = MemberStatus.Down };
         else
             cluster.Remove(run);
         foreach (var member in _runs.Values.Where(each => each.IsAlive && each.Cluster == cluster))

@@ -4,15 +4,29 @@ using Akka.Dispatch.MessageQueues;
 
 namespace Actors.Persistence;
 
-/// <summary>Wraps the queue of a running actor, whichever mailbox the application has chosen for it.</summary>
+/// <summary>A queue in front of another one. Senders and stashes that still have the inner queue fill the same one.</summary>
+internal interface IQueueWrapper
+{
+    IMessageQueue Inner { get; }
+}
+
+/// <summary>Wraps the queue of an existing mailbox, so that the actor keeps the type of mailbox that it has asked for.</summary>
 internal static class MailboxQueues
 {
     private static readonly FieldInfo? Queue =
         typeof(Mailbox).GetField($"<{nameof(Mailbox.MessageQueue)}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic);
 
-    /// <summary>False when this version of Akka lacks the field. <see cref="Replace"/> does nothing then.</summary>
     public static bool CanReplace => Queue is not null;
 
-    /// <param name="wrapper">It must use the present queue, because a sender or a stash may still have that.</param>
+    /// <summary>The wrapper must use the present queue. It does nothing unless <see cref="CanReplace"/>.</summary>
     public static void Replace(Mailbox mailbox, IMessageQueue wrapper) => Queue?.SetValue(mailbox, wrapper);
+
+    /// <summary>The queue of a type, at any depth of wrappers.</summary>
+    public static TQueue? Find<TQueue>(Mailbox? mailbox) where TQueue : class
+    {
+        var queue = mailbox?.MessageQueue;
+        while (queue is IQueueWrapper wrapper and not TQueue)
+            queue = wrapper.Inner;
+        return queue as TQueue;
+    }
 }

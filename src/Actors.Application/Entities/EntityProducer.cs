@@ -1,4 +1,4 @@
-using Actors.Persistence.Failover;
+using Actors.Persistence;
 using Akka.Actor;
 using Akka.Actor.Internal;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Actors.Hosting;
-using Actors.Persistence.Failover;
+using Actors.Persistence;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Hosting;

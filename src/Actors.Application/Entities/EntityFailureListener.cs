@@ -86,12 +86,18 @@ internal sealed class EntityFailureListener : MinimalActorRef
             queue.Failures.OfMessage(unhandled.Sender, EntityFailure.Unhandled);
     }
 
-    // The shard has passed a request to an entity that had just stopped. The queue itself reports the asks that had reached it.
     private void OnDeadLetter(DeadLetter letter)
     {
-        if (letter.Sender is AskSender || !AskSender.IsAsk(letter.Sender) || letter.Message is IAutoReceivedMessage)
-            return;
-        var entity = _type.NameOf(Uri.UnescapeDataString(letter.Recipient.Path.Name));
-        letter.Sender.Tell(EntityFailure.Stopped.ReplyFor(entity, letter.Message), ActorRefs.NoSender);
+        if (letter.Sender is AskSender ask)
+        {
+            if (ask.Owner.Self.Equals(letter.Recipient))
+                _ = ask.Owner.Failures.OfLateMessageAsync(ask);
+        }
+        else if (AskSender.IsAsk(letter.Sender) && letter.Message is not IAutoReceivedMessage)
+        {
+            // The shard has passed a request to an entity that had just stopped.
+            var entity = _type.NameOf(Uri.UnescapeDataString(letter.Recipient.Path.Name));
+            letter.Sender.Tell(EntityFailure.Stopped.ReplyFor(entity, letter.Message), ActorRefs.NoSender);
+        }
     }
 }

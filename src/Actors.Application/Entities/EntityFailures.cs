@@ -8,13 +8,14 @@ namespace Actors;
 /// An actor may answer a failure itself, in <c>PreRestart</c>, <c>OnPersistFailure</c> or <c>Unhandled</c>. So a failure is reported only
 /// before the next message, or after the actor's stop.
 /// </remarks>
-internal sealed class EntityFailures
+internal sealed class EntityFailures(IInternalActorRef entity)
 {
     private static readonly TimeSpan ShardPatience = TimeSpan.FromSeconds(1);
 
     private FailedAsk? _due;
     private List<FailedAsk>? _failedWrites;
     private EntityFailure? _failedStart;
+    private volatile Task? _stopReport;
     private volatile bool _hasStopped;
 
     public bool IsDue => Volatile.Read(ref _due) is not null;
@@ -58,21 +59,35 @@ internal sealed class EntityFailures
     public void ReportDue() => Interlocked.Exchange(ref _due, null)?.Report();
 
     /// <param name="waiting">The asks that were still in the mailbox or in a stash.</param>
-    public async Task ReportStopAsync(IInternalActorRef entity, List<AskSender> waiting)
+    public void OfStop(List<AskSender> waiting)
     {
         _hasStopped = true;
         var due = Interlocked.Exchange(ref _due, null);
-        if (due is null && _failedWrites is null && waiting.Count == 0)
-            return;
+        if (due is not null || _failedWrites is not null || waiting.Count > 0)
+            _stopReport = ReportStopAsync(due, waiting);
+    }
 
-        // A caller may ask again at once. By then the shard must know of the stop, or it would pass the request to this actor.
-        await entity.WatchAsync().ConfigureAwait(false);
-        Task shardHasNoticed = entity.Parent.Ask<ActorIdentity>(new Identify(null), ShardPatience);
-        await shardHasNoticed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    /// <summary>Fails an ask whose next step has come after the stop, such as the journal's answer to its write.</summary>
+    public async Task OfLateMessageAsync(AskSender ask)
+    {
+        await (_stopReport ?? ShardHasNoticedAsync()).ConfigureAwait(false);
+        ask.Fail(EntityFailure.Stopped);
+    }
 
+    private async Task ReportStopAsync(FailedAsk? due, List<AskSender> waiting)
+    {
+        await ShardHasNoticedAsync().ConfigureAwait(false);
         due?.Report();
         _failedWrites?.ForEach(write => write.Report());
         waiting.ForEach(ask => ask.Fail(_failedStart ?? EntityFailure.Stopped));
+    }
+
+    // A caller may ask again at once. By then the shard must know of the stop, or it would pass the request to this actor.
+    private async Task ShardHasNoticedAsync()
+    {
+        await entity.WatchAsync().ConfigureAwait(false);
+        Task identity = entity.Parent.Ask<ActorIdentity>(new Identify(null), ShardPatience);
+        await identity.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private sealed record FailedAsk(AskSender Ask, EntityFailure Failure)

@@ -17,8 +17,6 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
     /// <summary>The other half of a persistence id is left for what the entity adds.</summary>
     private const int MaxBytes = JournalClient.MaxIdBytes / 2;
 
-    private const string IdParameter = "id";
-
     /// <summary>A region drops a message that has this shard.</summary>
     private const string NoShard = "";
 
@@ -35,7 +33,7 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
     public static void Check(string entity, string id)
     {
         if (string.IsNullOrEmpty(id))
-            throw Invalid($"the id of a {entity} needs at least one character");
+            throw Invalid($"the id of a {entity} needs at least one character", nameof(id));
         try
         {
             if (StrictUtf8.GetByteCount(id) <= MaxBytes)
@@ -44,7 +42,7 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
         catch (EncoderFallbackException)
         {
             // All such halves become the same character in an actor's name and on the wire.
-            throw Invalid($"the id of a {entity} has half of a surrogate pair: pass valid Unicode");
+            throw Invalid($"the id of a {entity} has half of a surrogate pair: pass valid Unicode", nameof(id));
         }
 
         var tooLong = new OperationFailedException(Outcome.TooLarge, $"the id of a {entity} may have {MaxBytes} bytes");
@@ -72,8 +70,8 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
         }
     }
 
-    private static ArgumentException Invalid(string reason) =>
-        new ArgumentException(reason, IdParameter).With(FailureMark.InvalidEntityId);
+    private static ArgumentException Invalid(string reason, string parameter) =>
+        new ArgumentException(reason, parameter).With(FailureMark.InvalidEntityId);
 
     /// <summary>An entity's actor has its id as its name, and a shard has further children with these names.</summary>
     private bool IsReserved(string id) => id switch
@@ -91,6 +89,6 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
         if (message is ShardRegion.StartEntity && StartEntityAck is not null)
             sender?.Tell(StartEntityAck.Invoke([id, NoShard]));
         else if (AskSender.IsAsk(sender))
-            sender.Tell(new Status.Failure(Invalid($"a {entity} cannot have the id '{id}', because Akka's shards use it: take another")));
+            sender.Tell(new Status.Failure(Invalid($"a {entity} cannot have the id '{id}' of an actor of Akka: take another", nameof(id))));
     }
 }

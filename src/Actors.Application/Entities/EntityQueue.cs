@@ -1,4 +1,4 @@
-using Actors.Persistence.Failover;
+using Actors.Persistence;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
@@ -17,10 +17,12 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
     /// <summary>Such as <c>Cart 'ann'</c>.</summary>
     public string Entity => type.NameOf(id);
 
+    public IActorRef Self => self;
+
     /// <summary>The current instance.</summary>
     public ActorBase? Actor { get; set; }
 
-    public EntityFailures Failures { get; } = new();
+    public EntityFailures Failures { get; } = new((IInternalActorRef)self);
 
     public PortableReplies Replies => type.Replies;
 
@@ -67,17 +69,13 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
     {
         var left = new UnboundedMessageQueue();
         inner.CleanUp(owner, left);
-        List<AskSender> waiting = [];
-        while (left.TryDequeue(out var dropped))
-        {
-            dropped = WithAskSender(dropped);
-            if (dropped.Sender is AskSender ask)
-                waiting.Add(ask);
-            deadletters.Enqueue(owner, dropped);
-        }
+        List<Envelope> dropped = [];
+        while (left.TryDequeue(out var envelope))
+            dropped.Add(WithAskSender(envelope));
 
         Actor = null;
-        _ = Failures.ReportStopAsync((IInternalActorRef)self, waiting);
+        Failures.OfStop([.. dropped.Select(envelope => envelope.Sender).OfType<AskSender>()]);
+        dropped.ForEach(envelope => deadletters.Enqueue(owner, envelope));
     }
 
     private Envelope WithAskSender(Envelope envelope)

@@ -38,10 +38,18 @@ internal sealed class RegionClient(ActorSystem system, string entity, Task<IActo
         try
         {
             var started = await region.WaitAsync(timeout, cancellation).ConfigureAwait(false);
-            var reply = repeats
-                ? started.AskRepeating<TReply>(envelope, timeout, cancellation)
-                : started.Ask<TReply>(envelope, timeout, cancellation);
-            return _check.Pass(await reply.ConfigureAwait(false));
+
+            // Akka throws the cause of a Status.Failure, unless the caller expects a status.
+            var reply = typeof(Status).IsAssignableFrom(typeof(TReply))
+                ? await SendAsync<TReply>(started, envelope, repeats, timeout, cancellation).ConfigureAwait(false)
+                : await SendAsync<object?>(started, envelope, repeats, timeout, cancellation).ConfigureAwait(false);
+            return _check.Pass(reply) switch
+            {
+                TReply expected => expected,
+                null => default!,
+                var other => throw new ArgumentException(
+                    $"{entity} '{id}' has answered {request.GetType().Name} with {other.GetType()}: reply with {typeof(TReply)}"),
+            };
         }
         catch (TimeoutException) when (!region.IsCompleted)
         {
@@ -58,6 +66,9 @@ internal sealed class RegionClient(ActorSystem system, string entity, Task<IActo
             throw;
         }
     }
+
+    private static Task<T> SendAsync<T>(IActorRef region, object envelope, bool repeats, TimeSpan timeout, CancellationToken stop) =>
+        repeats ? region.AskRepeating<T>(envelope, timeout, stop) : region.Ask<T>(envelope, timeout, stop);
 
     private ShardingEnvelope Envelope(string id, object message)
     {

@@ -57,6 +57,19 @@ public sealed class EntityFailureTests
     }
 
     [Fact]
+    public async Task An_entity_that_stops_itself_during_a_write_fails_that_ask_at_once()
+    {
+        await using var app = await EntityApp.StartAsync<Faulty>(service: _calls);
+        var entity = app.Get<Entities<Faulty>>()["ann"];
+
+        for (var round = 1L; round <= 50; round++)
+        {
+            Assert.True((await Assert.ThrowsAsync<EntityFailedException>(() => entity.Ask(new Try("persist and stop")))).IsTransient);
+            Assert.Equal(round, await entity.Ask(new Try("count")));
+        }
+    }
+
+    [Fact]
     public async Task A_request_behind_a_refused_event_is_repeated_and_the_refused_one_is_not()
     {
         await using var app = await EntityApp.StartAsync<Faulty>(service: _calls);
@@ -123,6 +136,7 @@ public sealed class EntityFailureTests
                 {
                     case "count": Sender.Tell(LastSequenceNr); break;
                     case "persist": Persist(new Written(""), _ => Sender.Tell(LastSequenceNr)); break;
+                    case "persist and stop": Persist(new Written(""), _ => Sender.Tell(LastSequenceNr)); Context.Stop(Self); break;
                     case "unnamed": Persist(new Unnamed(""), _ => { }); break;
                     default: throw new SeatTakenException();
                 }

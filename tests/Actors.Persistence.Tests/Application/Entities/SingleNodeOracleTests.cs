@@ -70,7 +70,8 @@ public sealed class SingleNodeOracleTests(ProbeHosts hosts) : IClassFixture<Prob
 
     [Theory]
     [InlineData("null", "Int64: 0")]
-    [InlineData("text", "ArgumentException: Received message of type [System.String]")]
+    [InlineData("text", "ArgumentException: Probe 'ID' has answered TryNumber with System.String: reply with System.Int64")]
+    [InlineData("unnamed", $"SerializationException: {NoName}")]
     public Task A_reply_of_another_type_is_the_same_everywhere(string kind, string expected) =>
         AssertEverywhereAsync(_ => new TryNumber(kind), expected);
 

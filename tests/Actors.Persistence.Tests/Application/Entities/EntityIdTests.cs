@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
-using Akka.Persistence;
 using Akka.Util;
 using CsCheck;
 using Microsoft.Extensions.DependencyInjection;

@@ -4,7 +4,7 @@ using System.Globalization;
 namespace Actors.Cluster.Tests.Failover;
 
 /// <summary>Three processes of <see cref="TallyProgram"/> restart one after the other. Their callers repeat no command.</summary>
-public sealed class RollingRestartTests(ITestOutputHelper output) : IDisposable
+public sealed class GracefulShutdownTests(ITestOutputHelper output) : IDisposable
 {
     private const int Tallies = 20;
 

@@ -4,6 +4,7 @@ using Actors.Storage;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Hosting;
 
@@ -16,6 +17,10 @@ public sealed class ReliableLinksOptions
 
     /// <summary>The store that makes outbox and inbox durable. Nothing else may write to it. Null (default): unsettled messages are only in memory.</summary>
     public IStore? Store { get; set; }
+
+    /// <summary>True gives each sender its own name in each process, for a program on several nodes. Default false.</summary>
+    /// <remarks>See <see cref="ReliableDelivery.UniqueSenderName"/>. HOCON blocks keep the name from the code.</remarks>
+    public bool UniqueSenderNames { get; set; }
 
     /// <summary>Adds the sending side of a link. The application gets it as <c>IRequiredActor&lt;TKey&gt;</c>.</summary>
     /// <param name="name">The name of the sender, unique among all senders to that receiver. The HOCON block <c>actors.links.NAME</c> may have its settings.</param>
@@ -76,6 +81,7 @@ public static class ReliableLinksHosting
         });
         return builder
             .WithHostedDefaults()
+            .WithHealthCheck("links", (system, _, _) => Task.FromResult(Health(system)), tags: ["replication"])
             .WithActors((system, registry) =>
             {
                 var links = receivers.Select(receiver => (receiver.Name, receiver.Settings)).Concat(senders.Select(sender => (sender.Name, sender.Settings)));
@@ -84,8 +90,17 @@ public static class ReliableLinksHosting
                 foreach (var receiver in receivers)
                     delivery.Receiver(receiver.Name, receiver.Consumer(system, registry), receiver.Codec, receiver.Settings);
                 foreach (var sender in senders)
-                    sender.Register(registry, delivery.Sender(sender.Name, sender.To!, sender.Codec, sender.Settings));
+                {
+                    var name = options.UniqueSenderNames ? delivery.UniqueSenderName(sender.Name) : sender.Name;
+                    sender.Register(registry, delivery.Sender(name, sender.To!, sender.Codec, sender.Settings));
+                }
             });
+    }
+
+    private static HealthCheckResult Health(ActorSystem system)
+    {
+        var faults = LinkHealth.Of(system).Faults;
+        return faults.Count == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(string.Join("; ", faults));
     }
 
     private static string Target(ReliableLinksOptions.SenderOptions sender, string? to)

@@ -80,7 +80,7 @@ public sealed partial class SnippetTests
         + "Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
     [InlineData("docs/develop/projections.md", "Actors.Persistence.Projections Akka.Persistence Npgsql System.Data.Common")]
     [InlineData("docs/develop/requests.md", "Akka.Persistence")]
-    [InlineData("docs/develop/simulator.md", "Actors.TestKit")]
+    [InlineData("docs/develop/simulator.md", "Actors.TestKit Xunit")]
     [InlineData(
         "docs/develop/state-machines.md", "Actors.Replication.Operations Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Xunit")]
     [InlineData("docs/operate/changing-protocols.md", "Actors.Clustering")]
@@ -90,7 +90,7 @@ public sealed partial class SnippetTests
     [InlineData("docs/cdn/origins.md")]
     [InlineData("docs/messaging/broadcast.md", "Actors.Broadcast Actors.Hosting.Http")]
     [InlineData("docs/messaging/byzantine-faults.md", "Actors.Broadcast")]
-    [InlineData("docs/messaging/reliable-links.md", "Actors.Delivery")]
+    [InlineData("docs/messaging/reliable-links.md", "Actors.Delivery Actors.Storage")]
     [InlineData("docs/develop/older-calls.md", "Actors.Hosting.Http Actors.Persistence.Projections Actors.TestKit")]
     [InlineData("src/Actors/README.md")]
     [InlineData("src/Actors.Application/README.md")]

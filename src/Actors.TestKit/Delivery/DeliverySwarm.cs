@@ -16,15 +16,19 @@ public sealed class DeliverySwarm
 
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan LivenessLimit = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan NoticeLimit = TimeSpan.FromMilliseconds(100);      // for the news that a consumer has stopped
     private static readonly NodeId Receiver = new("r");
 
     private readonly Simulation _simulation;
     private readonly SortedDictionary<string, LinkRecord> _records = new(StringComparer.Ordinal);   // by incarnation of a sender, such as s1~2
     private readonly Dictionary<NodeId, string> _living = [];
+    private TimeSpan? _consumerStoppedAt;
 
     private DeliverySwarm(Simulation simulation, LinkPlan plan) => (_simulation, Plan) = (simulation, plan);
 
     internal LinkPlan Plan { get; }
+
+    internal bool ConsumerHasStopped => _consumerStoppedAt is not null;
 
     /// <summary>Runs one seed.</summary>
     /// <param name="seed">Any number.</param>
@@ -50,15 +54,26 @@ public sealed class DeliverySwarm
             },
         });
         var random = run.RandomFor("swarm");
-        var swarm = new DeliverySwarm(run, LinkPlan.Draw(random));
+        var swarm = new DeliverySwarm(run, LinkPlan.Draw(random).WithConsumer(run.RandomFor("consumer")));
         observer = new LinkWire(run, swarm.Plan.Settings).OnMessage;
         return swarm.Run(options, plan, senders: 1 + random.Next(3));
     }
 
     internal LinkRecord? RecordOf(string content) => LinkPlan.Parse(content) is { } parsed ? _records.GetValueOrDefault(parsed.Life) : null;
 
+    /// <summary>Decides whether the consumer stops now.</summary>
+    internal bool StopsConsumer(Random random)
+    {
+        if (Plan.Stops == 0 || _simulation.Now > Duration || random.NextDouble() >= Plan.Stops)
+            return false;
+        _consumerStoppedAt = _simulation.Now;
+        return true;
+    }
+
     internal void OnDelivered(string content)
     {
+        if (_simulation.Now - _consumerStoppedAt > NoticeLimit)
+            _simulation.World.Fail("Nothing For A Dead Consumer", $"'{content}' went to a consumer that stopped at {_consumerStoppedAt}");
         if (LinkPlan.Parse(content) is { } parsed && _records.TryGetValue(parsed.Life, out var record))
             record.OnDelivered(content, parsed.Label);
         else
@@ -110,12 +125,23 @@ public sealed class DeliverySwarm
     private void StartReceiver(SimNodeContext context)
     {
         var store = Plan.DurableInbox ? context.OpenStore() : null;
+        var environment = EnvironmentOf(context, store);
+        var start = () => StartConsumer(context, environment);
+        var receiver = start();
+        context.ActorOf(Props.Create(() => new LinkSupervisor(this, receiver, start, context.Random)), "supervisor");
+    }
+
+    /// <returns>The consumer's receiver.</returns>
+    private IActorRef StartConsumer(SimNodeContext context, DeliveryEnvironment environment)
+    {
+        _consumerStoppedAt = null;
+        var store = environment.Store?.Store;
         var ledger = store is null ? null : LinkConsumer.ReadLedger(store);
         foreach (var (life, record) in _records)
             record.OnReceiverStarted(ledger?.Count(content => LinkPlan.Parse(content)!.Value.Life == life));
         var consumer = context.ActorOf(Props.Create(() => new LinkConsumer(this, context.Random, store)), "consumer");
         var mailbox = new WatchedMailbox(consumer, _simulation.Provider, this);
-        context.ActorOf(DeliveryReceiver.Props(InboxName, mailbox, PayloadCodec.Text, Plan.Settings, EnvironmentOf(context, store)), InboxName);
+        return context.ActorOf(DeliveryReceiver.Props(InboxName, mailbox, new ReusingCodec(), Plan.Settings, environment), InboxName);
     }
 
     private void StartSender(SimNodeContext context)
@@ -125,7 +151,9 @@ public sealed class DeliverySwarm
         var record = new LinkRecord(_simulation, Plan, life);
         _records.Add(life, record);
         _living[context.Id] = life;
-        var sender = context.ActorOf(DeliverySender.Props(context.Id, $"{Receiver}/{InboxName}", PayloadCodec.Text, Plan.Settings, EnvironmentOf(context, store)), "link");
+        var environment = EnvironmentOf(context, store);
+        var props = DeliverySender.Props(context.Id, $"{Receiver}/{InboxName}", new ReusingCodec(), Plan.Settings, environment);
+        var sender = context.ActorOf(props, "link");
         context.ActorOf(Props.Create(() => new LinkProducer(record, Plan, context.Random, sender)), "producer");
     }
 
@@ -138,6 +166,8 @@ public sealed class DeliverySwarm
         _simulation.Sometimes("a receiver was started again", () => _simulation.Node(Receiver).CurrentLife is { Number: > 1 });
         _simulation.Sometimes("a sender with an outbox was started again", () => Plan.DurableOutbox && _records.Count > _living.Count);
         _simulation.Sometimes("a receiver with an inbox was started again", () => Plan.DurableInbox && _simulation.Node(Receiver).CurrentLife is { Number: > 1 });
+        _simulation.Sometimes("a consumer has stopped", () => ConsumerHasStopped);
+        _simulation.Sometimes("a consumer is slow", () => Plan.JobTime > TimeSpan.Zero);
         _simulation.Sometimes("messages were sent in chunks", () => Plan.MaxBytes > Plan.Settings.ChunkBytes);
         foreach (var guarantee in Enum.GetValues<Guarantee>())
             _simulation.Sometimes($"links are {guarantee}", () => Plan.Settings.Guarantee == guarantee);
@@ -149,7 +179,7 @@ public sealed class DeliverySwarm
     {
         try
         {
-            _simulation.RunUntil(() => Missing() is null, LivenessLimit);
+            _simulation.RunUntil(() => Missing() is null, LivenessLimit + (Plan.JobTime * Plan.Messages * _records.Count));
         }
         catch (SimulationFailedException failure) when (failure.Property == "The Run Finishes")
         {

@@ -3,6 +3,7 @@ using System.Text;
 using Actors.Delivery;
 using Actors.Storage;
 using Akka.Actor;
+using Akka.Dispatch.SysMsg;
 
 namespace Actors.TestKit;
 
@@ -37,19 +38,24 @@ internal sealed class LinkProducer(LinkRecord record, LinkPlan plan, Random rand
 }
 
 /// <summary>Confirms its messages with or without a reply, at once, later or never. With a store, it records the processed messages there.</summary>
+/// <remarks>It may be slow, throw or stop. It uses one set of writes for all its replies.</remarks>
 internal sealed class LinkConsumer : UntypedActor, IWithTimers
 {
     private readonly DeliverySwarm _swarm;
     private readonly Random _random;
     private readonly bool _isDurable;
+    private readonly Queue<Later> _jobs = [];
+    private readonly WriteSet _writes = new();
     private int _count;
     private int _late;
 
     public LinkConsumer(DeliverySwarm swarm, Random random, IStore? store)
     {
         (_swarm, _random, _isDurable) = (swarm, random, store is not null);
-        if (store is not null)
-            _count = ReadLedger(store).Count;
+
+        // Changes that were not stored leave gaps between the keys.
+        if (store?.Scan(Table.State, LedgerKey(0), LedgerKey(int.MaxValue)).LastOrDefault().Key is { } last)
+            _count = int.Parse(last.AsSpan(last.Length - 10), CultureInfo.InvariantCulture) + 1;
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -66,13 +72,33 @@ internal sealed class LinkConsumer : UntypedActor, IWithTimers
         switch (message)
         {
             case Later later: Confirm(later.Content, later.ReplyTo); break;
+            case JobDone: FinishJob(); break;
+            case string when _swarm.StopsConsumer(_random): Context.Stop(Self); break;
             case string when Sender.IsNobody(): break;
-            case string when _random.NextDouble() < _swarm.Plan.Silent: break;
+            case string when _random.NextDouble() < _swarm.Plan.Silent:
+                if (_random.Next(4) == 0)
+                    throw new InvalidOperationException("the consumer fails on purpose, and restarts");
+                break;
+            case string content when _swarm.Plan.JobTime > TimeSpan.Zero:
+                _jobs.Enqueue(new Later(content, Sender));
+                if (_jobs.Count == 1)
+                    StartJob();
+                break;
             case string content when !_isDurable && _random.Next(10) == 0:
                 Timers.StartSingleTimer(++_late, new Later(content, Sender), TimeSpan.FromMilliseconds(_random.Next(300)));
                 break;
             case string content: Confirm(content, Sender); break;
         }
+    }
+
+    private void StartJob() => Timers.StartSingleTimer("job", new JobDone(), _swarm.Plan.JobTime);
+
+    private void FinishJob()
+    {
+        var job = _jobs.Dequeue();
+        Confirm(job.Content, job.ReplyTo);
+        if (_jobs.Count > 0)
+            StartJob();
     }
 
     private void Confirm(string content, IActorRef replyTo)
@@ -85,9 +111,9 @@ internal sealed class LinkConsumer : UntypedActor, IWithTimers
             return;
         }
 
-        var writes = new WriteSet();
-        writes.Put(Table.State, LedgerKey(_count++), Encoding.UTF8.GetBytes(content));
-        replyTo.Tell(new Processed(writes, reply), Self);
+        _writes.Clear();
+        _writes.Put(Table.State, LedgerKey(_count++), Encoding.UTF8.GetBytes(content));
+        replyTo.Tell(new Processed(_writes, reply), Self);
     }
 
     private static byte[] LedgerKey(int number) => ReliableDelivery.StateKey(DeliverySwarm.InboxName, Encoding.ASCII.GetBytes(number.ToString("D10", CultureInfo.InvariantCulture)));
@@ -95,6 +121,40 @@ internal sealed class LinkConsumer : UntypedActor, IWithTimers
     private static List<string> Texts(IEnumerable<KeyValuePair<byte[], byte[]>> pairs) => [.. pairs.Select(pair => Encoding.UTF8.GetString(pair.Value))];
 
     private sealed record Later(string Content, IActorRef ReplyTo);
+
+    private sealed record JobDone;
+}
+
+/// <summary>Starts a consumer and its receiver again, a while after the receiver has followed its consumer and stopped.</summary>
+internal sealed class LinkSupervisor(DeliverySwarm swarm, IActorRef receiver, Func<IActorRef> start, Random random)
+    : UntypedActor, IWithTimers
+{
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void PreStart() => Context.Watch(receiver);
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Terminated when swarm.ConsumerHasStopped:
+                Timers.StartSingleTimer("start", "start", TimeSpan.FromMilliseconds(1 + random.Next(1000)));
+                break;
+            case "start":
+                Context.Watch(start());
+                break;
+        }
+    }
+}
+
+/// <summary>Takes texts, and encodes them all into one buffer.</summary>
+internal sealed class ReusingCodec : IPayloadCodec
+{
+    private readonly byte[] _buffer = new byte[1024];
+
+    public ReadOnlyMemory<byte> Encode(object message) => _buffer.AsMemory(0, Encoding.UTF8.GetBytes((string)message, _buffer));
+
+    public object Decode(ReadOnlyMemory<byte> payload) => PayloadCodec.Text.Decode(payload);
 }
 
 /// <summary>The mailbox of the consumer. It records each message that is put into it, because "delivered" means exactly that.</summary>
@@ -104,9 +164,12 @@ internal sealed class WatchedMailbox(IActorRef consumer, IActorRefProvider provi
 
     public override IActorRefProvider Provider => provider;
 
+    public override void SendSystemMessage(ISystemMessage message) => ((IInternalActorRef)consumer).SendSystemMessage(message);
+
     protected override void TellInternal(object message, IActorRef sender)
     {
-        swarm.OnDelivered((string)message);
+        if (message is string content)
+            swarm.OnDelivered(content);
         consumer.Tell(message, sender);
     }
 }

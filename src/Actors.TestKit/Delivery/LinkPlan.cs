@@ -26,6 +26,12 @@ internal sealed record LinkPlan
     /// <summary>The longest content.</summary>
     public required int MaxBytes { get; init; }
 
+    /// <summary>How long the consumer works on each message, one after the other. Zero when it answers at once.</summary>
+    public TimeSpan JobTime { get; private init; }
+
+    /// <summary>The share of messages at which the consumer stops.</summary>
+    public double Stops { get; private init; }
+
     public static LinkPlan Draw(SeededRandom random)
     {
         var guarantee = (Guarantee)(1 + random.Next(3));
@@ -56,6 +62,18 @@ internal sealed record LinkPlan
             Messages = 20 + random.Next(120),
             MaxBytes = random.Chance(0.5) ? 20 : 300,
         };
+    }
+
+    /// <summary>Chooses whether the consumer is slow, and whether it stops.</summary>
+    public LinkPlan WithConsumer(SeededRandom random)
+    {
+        var plan = this with { Stops = random.Chance(0.25) ? 0.02 : 0 };
+        var confirmsAll = Settings.Guarantee is not Guarantee.AtMostOnce && Settings.Level is AckLevel.Processed && Silent == 0;
+        if (!confirmsAll || !random.Chance(0.3))
+            return plan;
+
+        // The timeout is longer than all faults together, and shorter than the work for a full mailbox.
+        return plan with { JobTime = TimeSpan.FromSeconds(1), Settings = Settings with { ConsumerTimeout = TimeSpan.FromSeconds(30) } };
     }
 
     /// <summary>The content of message <paramref name="number"/> of an incarnation. With twins, every third message equals the one before it.</summary>

@@ -72,6 +72,9 @@ internal sealed class LinkRecord(Simulation simulation, LinkPlan plan, string li
             case DeliveryStatus.Delivered when number > Delivered:
                 simulation.World.Fail("Ack Means Delivered", $"{life} was told that message {number} is delivered; the consumer has had {Delivered}");
                 break;
+            case DeliveryStatus.DeadLettered when plan.Silent == 0:
+                simulation.World.Fail("Progress Loses Nothing", $"message {number} of {life} is a dead letter of a busy consumer");
+                break;
             case DeliveryStatus.Processed when !_confirmed.Contains(plan.ContentOf(life, number)):
                 simulation.World.Fail("Ack Means Processed", $"{life} was told that message {number} is processed; the consumer has not confirmed it");
                 break;

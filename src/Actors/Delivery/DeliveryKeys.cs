@@ -12,6 +12,12 @@ internal static class DeliveryKeys
     /// <summary>Meta: the incarnation of an outbox.</summary>
     public static byte[] Outbox(NodeId origin) => [Links, (byte)'o', .. Text(origin.Value)];
 
+    /// <summary>Meta: the range of the keys of all outboxes.</summary>
+    public static (byte[] From, byte[] To) Outboxes => ([Links, (byte)'o'], [Links, (byte)'o' + 1]);
+
+    /// <summary>The sender's name in a key from <see cref="Outbox"/>.</summary>
+    public static string OriginOf(byte[] key) => Encoding.ASCII.GetString(key.AsSpan(3));
+
     /// <summary>Log: an unsettled message of <paramref name="origin"/>. The number is big-endian, so that keys sort by sequence number.</summary>
     public static byte[] Outgoing(NodeId origin, long sequence) => WithNumber([Links, (byte)'o', .. Text(origin.Value)], sequence);
 

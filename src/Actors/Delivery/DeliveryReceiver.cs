@@ -29,15 +29,20 @@ internal sealed partial class DeliveryReceiver : UntypedActor, IWithTimers
     private readonly Dictionary<NodeId, InboundStream> _streams = [];
     private readonly Dictionary<NodeId, InboundStream> _pending = [];   // new incarnations that have sent nothing under their session yet
     private readonly List<InboundStream> _owing = [];
+    private readonly ConsumerQueue _queue;
+    private readonly LinkHealth _health = LinkHealth.Of(Context.System);
     private long _bytes;
     private long _refusals;
+    private int _storing;       // results on their way to the disk
     private bool _flushing;
+    private bool _consumerHasStopped;
 
     public DeliveryReceiver(string name, IActorRef consumer, IPayloadCodec codec, DeliverySettings settings, DeliveryEnvironment environment)
     {
         (_name, _consumer, _codec, _settings, _environment) = (name, consumer, codec, settings.Validated(), environment);
         _inbox = environment.Store is { } store ? new Inbox(store.Store, name) : null;
         _replyPath = Self.Path / "reply";
+        _queue = new ConsumerQueue(settings.ConsumerTimeout);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -47,10 +52,18 @@ internal sealed partial class DeliveryReceiver : UntypedActor, IWithTimers
     public static Props Props(string name, IActorRef consumer, IPayloadCodec codec, DeliverySettings settings, DeliveryEnvironment environment)
         => LocalProps.Create(() => new DeliveryReceiver(name, consumer, codec, settings, environment));
 
+    protected override void PreStart()
+    {
+        _health.Clear(Self);
+        if (_consumer.Path.Address.HasLocalScope)       // a watch of another node would take a partition for a death
+            Context.Watch(_consumer);
+    }
+
     protected override void OnReceive(object message)
     {
         switch (message)
         {
+            case DeliveryMessage or ConsumerTick when _consumerHasStopped: break;
             case Data m: OnData(m); break;
             case ConsumerReply m: OnReply(m); break;
             case FlushAcks: OnFlush(); break;
@@ -59,6 +72,7 @@ internal sealed partial class DeliveryReceiver : UntypedActor, IWithTimers
             case ResultStored m: OnStored(m); break;
             case ConsumerTick: OnConsumerTick(); break;
             case StoreFailed m: OnStoreFailed(m); break;
+            case Terminated: OnConsumerStopped(); break;
             default: Unhandled(message); break;
         }
     }
@@ -140,7 +154,7 @@ internal sealed partial class DeliveryReceiver : UntypedActor, IWithTimers
     private void HandOver(InboundStream stream)
     {
         var before = stream.Bytes;
-        while (stream.AtConsumer < _settings.ConsumerWindow && stream.TryTake(out var message))
+        while (!_consumerHasStopped && stream.AtConsumer < _settings.ConsumerWindow && stream.TryTake(out var message))
         {
             var content = Decode(message.Payload, stream, message.Last);
             if (stream.Level is not AckLevel.Processed)
@@ -155,19 +169,20 @@ internal sealed partial class DeliveryReceiver : UntypedActor, IWithTimers
             }
             else
             {
-                stream.Await(message, content, Now);
-                Give(stream, message.Last, content);
+                stream.Await(message);
+                Give(new Handover(stream, message.Last, content, attempt: 1));
             }
         }
 
         _bytes += stream.Bytes - before;
     }
 
-    private void Give(InboundStream stream, long sequence, object content)
+    private void Give(Handover handover)
     {
         if (!Timers.IsTimerActive(ConsumerTick.Instance))
             Timers.StartPeriodicTimer(ConsumerTick.Instance, ConsumerTick.Instance, _settings.ConsumerTimeout / 4);
-        _consumer.Tell(content, new ReplyRef(Self, _provider, _replyPath, stream, sequence));
+        _queue.Add(handover, Now);
+        _consumer.Tell(handover.Message, new ReplyRef(Self, _provider, _replyPath, handover));
     }
 
     private object? Decode(ReadOnlyMemory<byte> payload, InboundStream stream, long sequence)

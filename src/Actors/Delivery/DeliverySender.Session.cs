@@ -48,7 +48,7 @@ internal sealed partial class DeliverySender
                 SendOpen();
                 break;
             case Refusal.Replaced:
-                End(m.Detail);
+                End($"{m.Detail}; give each sender its own name, as UniqueSenderNames does");
                 break;
             case Refusal.NoRoom:
                 _log.Debug("link {0} to {1}: {2}", _origin, _receiver, m.Detail);
@@ -63,6 +63,7 @@ internal sealed partial class DeliverySender
     {
         _ended = reason;
         _log.Error("link {0} to {1} has ended: {2}", _origin, _receiver, reason);
+        _health.Report(Self, $"link {_origin} to {_receiver} has ended: {reason}");
         GiveUp(reason);
         Timers.CancelAll();
     }

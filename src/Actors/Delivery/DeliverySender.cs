@@ -25,6 +25,7 @@ internal sealed partial class DeliverySender : UntypedActor, IWithTimers
     private readonly RttEstimator _network;     // time from a message to its ack
     private readonly RttEstimator _consumer;    // time from the arrival to the consumer's confirmation
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly LinkHealth _health = LinkHealth.Of(Context.System);
     private readonly List<DataItem> _frame = [];
     private readonly List<IActorRef> _slowed = [];      // producers that were told to slow down
 
@@ -63,14 +64,11 @@ internal sealed partial class DeliverySender : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
+        _health.Clear(Self);
         _address = _environment.Peers.AddressOf(Self);
         if (_environment.Store is { } store && !AtMostOnce)
         {
-            _outbox = Outbox.Load(store.Store, _origin, () => Incarnation.Draw(_environment.Random));
-            (_incarnation, _window, _stored) = (_outbox.Incarnation, new SendWindow(_outbox.First, _settings.WindowMessages, _settings.WindowBytes), _outbox.Last);
-            foreach (var (payload, flags) in _outbox.Messages(store.Store))
-                Append(payload, flags, null);
-            _window.AssumeSent();
+            LoadOutbox(store.Store);
         }
         else
         {
@@ -80,9 +78,30 @@ internal sealed partial class DeliverySender : UntypedActor, IWithTimers
         SendOpen();
     }
 
+    private void LoadOutbox(IStore store)
+    {
+        try
+        {
+            _outbox = Outbox.Load(store, _origin, () => Incarnation.Draw(_environment.Random));
+            _incarnation = _outbox.Incarnation;
+            _window = new SendWindow(_outbox.First, _settings.WindowMessages, _settings.WindowBytes);
+            _stored = _outbox.Last;
+            foreach (var (payload, flags) in _outbox.Messages(store))
+                Append(payload, flags, null);
+            _window.AssumeSent();
+        }
+        catch (StoreFailedException e)
+        {
+            _health.Report(Self, $"link {_origin} to {_receiver} cannot start: {e.Message}");
+            throw;
+        }
+    }
+
     protected override void PostStop()
     {
         GiveUp("the sender was stopped");
+        if (_ended is not null)
+            _health.Clear(Self);
         if (_session != 0 && _outbox is null)
             Peer.Tell(new Close(_origin, _incarnation, _session), ActorRefs.NoSender);
     }
@@ -141,7 +160,7 @@ internal sealed partial class DeliverySender : UntypedActor, IWithTimers
         else if (_window.Count + chunks > _settings.MaxBuffered || _window.Bytes + payload.Length > _settings.MaxBufferedBytes)
             OnOverflow(parcel);
         else
-            Accept(payload, chunks, parcel);
+            Accept(payload.ToArray(), chunks, parcel);      // the producer or the codec may use its buffer again
     }
 
     private void Accept(ReadOnlyMemory<byte> payload, int chunks, Parcel parcel)

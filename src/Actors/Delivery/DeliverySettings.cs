@@ -81,7 +81,7 @@ public sealed record DeliverySettings
     /// <summary>Level processed: how many unconfirmed messages a consumer may have. Default 256. With 1, it gets the next message after its reply.</summary>
     public int ConsumerWindow { get; init; } = 256;
 
-    /// <summary>Level processed: how long a consumer may take to confirm. Default 30 s. Above 0.</summary>
+    /// <summary>Level processed: how long a consumer may take to confirm a message whose turn has come. Default 30 s. Above 0.</summary>
     public TimeSpan ConsumerTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How often a consumer that does not confirm gets the same message before it becomes a dead letter. Default 3. Above 0. With effectively once, always 1.</summary>

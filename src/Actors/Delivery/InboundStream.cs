@@ -159,11 +159,11 @@ internal sealed class InboundStream
     }
 
     /// <summary>The consumer has the message and must confirm it.</summary>
-    public void Await(in Complete message, object content, TimeSpan now)
+    public void Await(in Complete message)
     {
         ref var slot = ref _slots[message.Last];
-        (slot.State, slot.Message, slot.GivenAt, slot.First) = (State.AtConsumer, content, now, message.First);
-        slot.Deliveries++;
+        slot.State = State.AtConsumer;
+        slot.First = message.First;
         AtConsumer++;
     }
 
@@ -201,30 +201,6 @@ internal sealed class InboundStream
         for (var sequence = Math.Max(first, Lowest); sequence <= last; sequence++)
             Accept(new DataItem(sequence, 1, sequence < last ? ItemFlags.More : ItemFlags.Whole, default));
         Finish(new Complete(first, last, default), kind, reply);
-    }
-
-    /// <summary>The first message from <paramref name="from"/> on that the consumer has had for longer than <paramref name="limit"/>. 0 for none.</summary>
-    public long Overdue(long from, TimeSpan now, TimeSpan limit, out object message, out int deliveries)
-    {
-        for (var sequence = Math.Max(from, Lowest); sequence <= Handed && sequence < _slots.End; sequence++)
-        {
-            ref var slot = ref _slots[sequence];
-            if (slot.State is not State.AtConsumer || now - slot.GivenAt < limit)
-                continue;
-            (message, deliveries) = (slot.Message!, slot.Deliveries);
-            return sequence;
-        }
-
-        (message, deliveries) = ("", 0);
-        return 0;
-    }
-
-    /// <summary>Notes that the consumer gets the message once more.</summary>
-    public void Redeliver(long sequence, TimeSpan now)
-    {
-        ref var slot = ref _slots[sequence];
-        slot.GivenAt = now;
-        slot.Deliveries++;
     }
 
     /// <summary>True when some results have not been sent yet.</summary>
@@ -316,10 +292,7 @@ internal sealed class InboundStream
     {
         public ReadOnlyMemory<byte> Payload;
         public ReadOnlyMemory<byte> Reply;
-        public object? Message;         // the message that the consumer has
-        public TimeSpan GivenAt;
         public long First;
-        public int Deliveries;
         public State State;
         public ResultKind Kind;         // 0 for a chunk that is not the last
         public bool More;

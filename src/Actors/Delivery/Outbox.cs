@@ -51,6 +51,10 @@ internal sealed class Outbox
         }
     }
 
+    /// <summary>The names of the senders that have an outbox in <paramref name="store"/>, the shortest first.</summary>
+    public static IEnumerable<string> Names(IStore store) =>
+        store.Scan(Table.Meta, DeliveryKeys.Outboxes.From, DeliveryKeys.Outboxes.To).Select(pair => DeliveryKeys.OriginOf(pair.Key));
+
     /// <summary>The stored messages and chunks, in order.</summary>
     /// <exception cref="StoreFailedException">One of them is missing or damaged.</exception>
     public IEnumerable<(ReadOnlyMemory<byte> Payload, ItemFlags Flags)> Messages(IStore store)

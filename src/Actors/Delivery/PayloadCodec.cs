@@ -6,7 +6,7 @@ namespace Actors.Delivery;
 /// <remarks>One actor uses it at a time. When it throws on a message's bytes, only that message is refused.</remarks>
 public interface IPayloadCodec
 {
-    /// <summary>Returns the bytes of <paramref name="message"/>. They must not change afterwards.</summary>
+    /// <summary>Returns the bytes of <paramref name="message"/>. The link copies them, so the next call may use the same buffer.</summary>
     /// <exception cref="ArgumentException">The codec does not take messages of this type. The text says which types it takes.</exception>
     ReadOnlyMemory<byte> Encode(object message);
 

@@ -35,6 +35,7 @@ public sealed class ReliableDelivery
     }
 
     /// <summary>Starts the actor that receives for the local actor <paramref name="consumer"/>. Senders reach it at <c>user/</c><paramref name="name"/>.</summary>
+    /// <remarks>The receiver stops after its consumer. A new one with the same name then gets the unsettled messages.</remarks>
     /// <param name="name">The name of the receiver. With a store, also the name of its inbox.</param>
     /// <param name="consumer">Gets the messages as the producers sent them. With level processed, the first message that it tells to the <c>Sender</c> of a
     /// message is the reply to that message.</param>
@@ -49,7 +50,7 @@ public sealed class ReliableDelivery
     }
 
     /// <summary>Starts the actor that sends to a receiver. Tell it a message, or a <see cref="Send"/> to learn the result.</summary>
-    /// <remarks>Of two senders with one name, the later one wins, and the earlier one is told so.</remarks>
+    /// <remarks>Of two senders with one name, the later one wins, and the earlier one ends. See <see cref="UniqueSenderName"/>.</remarks>
     /// <param name="origin">The name of the sender, unique among all senders to that receiver. With a store, also the name of its outbox.</param>
     /// <param name="receiver">The receiver's path, such as <c>akka.tcp://shop@10.0.0.2:4051/user/orders</c> or <c>akka://shop/user/orders</c>. The receiver may
     /// start later.</param>
@@ -63,6 +64,15 @@ public sealed class ReliableDelivery
             throw new ArgumentException($"delivery: '{receiver}' is not the path of an actor, such as akka.tcp://shop@10.0.0.2:4051/user/orders");
         return _system.ActorOf(DeliverySender.Props(new NodeId(origin), receiver, codec, (settings ?? new DeliverySettings()).Validated(), _environment), origin);
     }
+
+    /// <summary>A name for <see cref="Sender"/> that differs in each process: <paramref name="name"/> with a suffix.</summary>
+    /// <remarks>
+    /// Without a store, the suffix follows from the address of the actor system. With one, it is random, and an outbox that the store
+    /// already has keeps its name, with or without a suffix.
+    /// </remarks>
+    /// <exception cref="ArgumentException">The name is not valid, or has more than 50 characters.</exception>
+    public string UniqueSenderName(string name) =>
+        SenderNames.Unique(name, ((ExtendedActorSystem)_system).Provider.DefaultAddress, _environment.Store?.Store);
 
     /// <summary>The key in <see cref="Table.State"/> under which the consumer of the receiver <paramref name="name"/> keeps its own <paramref name="key"/>; see <see cref="Processed"/>.</summary>
     public static byte[] StateKey(string name, ReadOnlySpan<byte> key) => DeliveryKeys.State(name, key);

@@ -1,16 +1,34 @@
+using Actors.Storage;
 using Akka.Actor;
 
 namespace Actors.Delivery;
 
 /// <summary>Consumer → receiver: a reply to one message.</summary>
-internal sealed record ConsumerReply(InboundStream Stream, long Sequence, object Message) : INoSerializationVerificationNeeded;
+internal sealed record ConsumerReply(Handover Handover, object Message, IActorRef? From) : INoSerializationVerificationNeeded;
 
 /// <summary>The <c>Sender</c> of one message. A message that the consumer tells it is the reply, so a consumer needs no knowledge of links.</summary>
-internal sealed class ReplyRef(IActorRef receiver, IActorRefProvider provider, ActorPath path, InboundStream stream, long sequence) : MinimalActorRef
+internal sealed class ReplyRef(IActorRef receiver, IActorRefProvider provider, ActorPath path, Handover handover) : MinimalActorRef
 {
     public override ActorPath Path => path;
 
     public override IActorRefProvider Provider => provider;
 
-    protected override void TellInternal(object message, IActorRef sender) => receiver.Tell(new ConsumerReply(stream, sequence, message), ActorRefs.NoSender);
+    protected override void TellInternal(object message, IActorRef sender) =>
+        receiver.Tell(new ConsumerReply(handover, Copy(message), sender), ActorRefs.NoSender);
+
+    // Nothing tells a consumer when its reply is stored or sent, so its buffers are its own again when Tell returns.
+    private static object Copy(object reply) => reply switch
+    {
+        byte[] bytes => bytes.Clone(),
+        Processed { Writes: { } writes } m => new Processed(CopyOf(writes), m.Reply is null ? null : Copy(m.Reply)),
+        _ => reply,
+    };
+
+    private static WriteSet CopyOf(WriteSet writes)
+    {
+        var copy = new WriteSet();
+        foreach (var operation in writes.Operations)
+            copy.Add(operation with { Key = operation.Key.ToArray(), Value = operation.Value.ToArray() });
+        return copy;
+    }
 }

@@ -84,3 +84,9 @@ public sealed class Confirm : INoSerializationVerificationNeeded
 /// <see cref="ReliableDelivery.StateKey"/>.</param>
 /// <param name="Reply">The reply for the producer. Null for none.</param>
 public sealed record Processed(Storage.WriteSet Writes, object? Reply = null) : INoSerializationVerificationNeeded;
+
+/// <summary>Receiver → consumer: the changes in its <see cref="Processed"/> were not stored. Read the stored state again.</summary>
+/// <remarks>It goes to the actor that sent the reply, or to the consumer if the reply had no sender.</remarks>
+/// <param name="Message">The message that the consumer had processed.</param>
+/// <param name="Reason">One line that says why.</param>
+public sealed record NotStored(object Message, string Reason) : INoSerializationVerificationNeeded;

@@ -96,13 +96,13 @@ public sealed class ArchitectureTests
     }
 
     [Fact]
-    public void Only_node_actors_watch_and_only_their_children()
+    public void Only_node_actors_watch_their_children_and_receivers_their_local_consumers()
     {
         var watching = from type in OwnTypes()
                        from member in References.UsedBy(type)
                        where member.Name is "Watch" or "WatchWith" && typeof(ICanWatch).IsAssignableFrom(member.DeclaringType)
                        select type;
-        Assert.Equal([typeof(Replication.ReplicationNode)], watching.Distinct());
+        Assert.Equal(["DeliveryReceiver", "ReplicationNode"], watching.Select(type => type.Name).Distinct().Order());
     }
 
     [Fact]

@@ -15,6 +15,8 @@ internal sealed class LinkStory : IDisposable
     private readonly DeliverySettings _receiving;
     private readonly bool _durableOutbox;
     private readonly bool _durableInbox;
+    private SimNodeContext _receiverNode = null!;
+    private DeliveryEnvironment _receiverEnvironment = null!;
 
     public LinkStory(DeliverySettings sending, DeliverySettings? receiving = null, TimeSpan? delay = null, bool durableOutbox = false, bool durableInbox = false)
     {
@@ -47,6 +49,12 @@ internal sealed class LinkStory : IDisposable
     /// <summary>Returns the consumer's reply to a message. Null for no reply.</summary>
     public Func<string, object?> Replies { get; set; } = _ => Confirm.Instance;
 
+    /// <summary>How long the consumer works on a message. It takes one after the other. Null when it answers at once.</summary>
+    public Func<string, TimeSpan>? JobTime { get; set; }
+
+    /// <summary>What the consumer was told about its changes.</summary>
+    public List<NotStored> NotStored { get; } = [];
+
     public SimNode Sender => Sim.Node(new NodeId("s"));
 
     public SimNode Receiver => Sim.Node(new NodeId("r"));
@@ -70,13 +78,20 @@ internal sealed class LinkStory : IDisposable
     /// <summary>Another sender, on a node of its own, that calls itself <paramref name="origin"/>.</summary>
     public void AddSender(string node, string origin) => Sim.AddNode(node, context => StartSender(context, origin));
 
+    /// <summary>Starts a consumer and its receiver on the running node.</summary>
+    public void StartConsumer()
+    {
+        var consumer = _receiverNode.ActorOf(Props.Create(() => new Consumer(this)), "consumer");
+        _receiverNode.ActorOf(DeliveryReceiver.Props(Inbox, consumer, PayloadCodec.Text, _receiving, _receiverEnvironment), Inbox);
+    }
+
     public void Dispose() => Sim.Dispose();
 
     private void StartReceiver(SimNodeContext context)
     {
-        var store = _durableInbox ? context.OpenStore() : null;
-        var consumer = context.ActorOf(Props.Create(() => new Consumer(this)), "consumer");
-        context.ActorOf(DeliveryReceiver.Props(Inbox, consumer, PayloadCodec.Text, _receiving, EnvironmentOf(context, store)), Inbox);
+        _receiverNode = context;
+        _receiverEnvironment = EnvironmentOf(context, _durableInbox ? context.OpenStore() : null);
+        StartConsumer();
     }
 
     private void StartSender(SimNodeContext context, string origin)
@@ -95,14 +110,43 @@ internal sealed class LinkStory : IDisposable
         protected override void OnReceive(object message) => told.Add(message);
     }
 
-    private sealed class Consumer(LinkStory story) : UntypedActor
+    private sealed class Consumer(LinkStory story) : UntypedActor, IWithTimers
     {
+        private TimeSpan _busyUntil;
+
+        public ITimerScheduler Timers { get; set; } = null!;
+
         protected override void OnReceive(object message)
         {
-            story.Delivered.Add(((string)message, story.Sim.Now));
-            if (!Sender.IsNobody() && story.Replies((string)message) is { } reply)
-                Sender.Tell(reply, Self);
+            switch (message)
+            {
+                case NotStored notStored: story.NotStored.Add(notStored); break;
+                case Job job: Reply(job); break;
+                default: Take(new Job((string)message, Sender)); break;
+            }
         }
+
+        private void Take(Job job)
+        {
+            var now = story.Sim.Now;
+            story.Delivered.Add((job.Content, now));
+            if (story.JobTime is null)
+            {
+                Reply(job);
+                return;
+            }
+
+            _busyUntil = (_busyUntil > now ? _busyUntil : now) + story.JobTime(job.Content);
+            Timers.StartSingleTimer(story.Delivered.Count, job, _busyUntil - now);
+        }
+
+        private void Reply(Job job)
+        {
+            if (!job.ReplyTo.IsNobody() && story.Replies(job.Content) is { } reply)
+                job.ReplyTo.Tell(reply, Self);
+        }
+
+        private sealed record Job(string Content, IActorRef ReplyTo);
     }
 
     private sealed class LosingPeers(LinkStory story, IPeers peers, Simulation sim) : IPeers

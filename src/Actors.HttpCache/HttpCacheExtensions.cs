@@ -107,7 +107,7 @@ public static class HttpCacheExtensions
         {
             listen.Use((connection, next) =>
             {
-                if (proxies.Contains((connection.RemoteEndPoint as IPEndPoint)?.Address))
+                if (proxies.Believes((connection.RemoteEndPoint as IPEndPoint)?.Address))
                     return next(connection);
                 var scheme = connection.Features.Get<ITlsConnectionFeature>() is null ? "http://" : "https://";
                 connection.Transport = new Duplex(new HitReader(connection, hits, log, scheme, patience), connection.Transport.Output);

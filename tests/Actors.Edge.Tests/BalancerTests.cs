@@ -17,6 +17,11 @@ public sealed class BalancerTests
     [InlineData("X-AppGW-Trace-Id", "", true)]
     [InlineData("CF-Ray", "", true)]
     [InlineData("CF-Access-Jwt-Assertion", "", false)]
+    [InlineData("CF-IPCountry", "", false)]
+    [InlineData("CF-Connecting-IP", "trusted-proxies = [\"192.0.2.1\"]", false)]
+    [InlineData("X-Azure-ClientIP", "", false)]
+    [InlineData("CF-IPCountry", "trusted-proxies = [\"127.0.0.1\"]", true)]
+    [InlineData("CF-IPCountry", "harmless-headers = [CF-IPCountry]", true)]
     [InlineData("X-Trace-Hop", "", false)]
     [InlineData("X-Trace-Hop", "harmless-headers = [\"x-trace-*\"]", true)]
     [InlineData("X-Api-Key", "harmless-headers = [\"x-trace-*\"]", false)]
@@ -29,6 +34,34 @@ public sealed class BalancerTests
 
         Assert.Equal(isHarmless ? 1 : 2, edge.Asked.Count);
         Assert.Equal(!isHarmless, first.Contains($"; detail=personal:{name}", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("192.0.2.1", "old")]
+    [InlineData("192.0.2.2", "new")]
+    public void The_owner_shares_the_answer_to_a_header_about_the_viewer_only_if_a_trusted_proxy_has_sent_it(string sender, string later)
+    {
+        var behind = new LocalSettings { TrustedProxies = new([System.Net.IPNetwork.Parse("192.0.2.1/32")]) };
+        using var network = new TestNetwork("shield = us", node => node with { Local = behind }) { Viewer = IPAddress.Parse(sender) };
+        network.Get("e1", "/a", "CF-IPCountry: AQ");
+        network.Content = "new";
+
+        Assert.Equal(later, network.Get("e4"));
+        Assert.Equal("AQ", network.Asked[0].Header("CF-IPCountry"));
+    }
+
+    [Theory]
+    [InlineData("", "10.0.3.7")]
+    [InlineData("trusted-headers = [X-Forwarded-For]", "192.0.2.9")]
+    public void The_viewer_that_PROXY_names_is_a_proxy_only_with_trusted_headers(string settings, string viewer)
+    {
+        var proxies = Read($"proxy-protocol = on, trusted-proxies = [\"10.0.0.0/16\"]\n{settings}").Local.TrustedProxies;
+        var context = new DefaultHttpContext { Connection = { RemoteIpAddress = IPAddress.Parse("10.0.3.7") } };
+        context.Request.Headers["X-Forwarded-For"] = "192.0.2.9";
+
+        proxies.Unwrap(context.Request);
+
+        Assert.Equal(IPAddress.Parse(viewer), context.Connection.RemoteIpAddress);
     }
 
     [Theory]

@@ -50,7 +50,7 @@ internal sealed class TestNetwork : IDisposable
 
     public Func<Asked, int> LatencyMs { get; set; } = _ => 20;
 
-    public IPAddress Viewer { get; set; } = IPAddress.Parse("192.0.2.1");
+    public IPAddress? Viewer { get; set; } = IPAddress.Parse("192.0.2.1");
 
     /// <summary>A viewer leaves after this time without an answer.</summary>
     public TimeSpan? Patience { get; set; }

@@ -36,6 +36,17 @@ public sealed class UnknownViewerTests
     }
 
     [Theory]
+    [InlineData("deny-addresses = \"192.0.2.0/24\"", "403")]
+    [InlineData("allow-addresses = \"192.0.2.0/24\"", "403")]
+    [InlineData("rate-limit = 1000 per hour", "old")]
+    public void A_viewer_at_a_Unix_socket_is_denied_where_a_list_applies(string settings, string answer)
+    {
+        using var network = new TestNetwork(settings) { Viewer = null };
+
+        Assert.Equal(answer, network.Get("e1"));
+    }
+
+    [Theory]
     [InlineData("10.0.0.0/8", "none", "10.1.0.0/16")]
     [InlineData("10.1.2.3", "none", "10.1.2.3/32")]
     [InlineData("10.0.0.0/8", "10.1.2.3", "10.1.0.0/16")]

@@ -5,6 +5,7 @@ using Actors.Edge.Serving;
 using Actors.HttpCache;
 using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Telemetry;
+using Actors.HttpCache.Values;
 using Actors.Regions;
 
 namespace Actors.Edge.Fetching;
@@ -162,6 +163,7 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
             {
                 Viewer = visit.Viewer,
                 WantsMark = true,
+                IsByProxy = HarmlessHeaders.IsByProxy(request.Headers),
             };
             copy.Headers.Add(PeerRequest.Header, asked.ToString());
             if (control is not null)

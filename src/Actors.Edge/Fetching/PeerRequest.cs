@@ -30,6 +30,11 @@ internal sealed record PeerRequest(Role Role, string Distribution, long Edition,
     /// <summary>An answer with this header (RFC 9209) is an error of an edge, and not the origin's answer.</summary>
     public const string Failure = "Proxy-Status";
 
+    private const string ByProxy = "by-proxy";
+
+    /// <summary>The viewer has come through a trusted proxy. An edge of an earlier version neither sends nor reads it.</summary>
+    public bool IsByProxy { get; init; }
+
     /// <summary>An edge of an earlier version neither sends nor reads it.</summary>
     public Viewer? Viewer { get; init; }
 
@@ -47,6 +52,7 @@ internal sealed record PeerRequest(Role Role, string Distribution, long Edition,
             {
                 Viewer = ViewerOf(rest),
                 WantsMark = rest is [_, _, _, LegacyAnswers.Mark, ..],
+                IsByProxy = rest is [_, _, _, _, .., ByProxy],
             }
             : null;
 
@@ -54,7 +60,8 @@ internal sealed record PeerRequest(Role Role, string Distribution, long Edition,
 
     public override string ToString() => $"{Role} {Distribution} {Edition} {Fence}"
         + (Viewer is null ? "" : $" {Viewer.Scheme} {Viewer.Host} {Viewer.Address?.ToString() ?? "-"}")
-        + (WantsMark ? $" {LegacyAnswers.Mark}" : "") + (Viewer?.StickyOrigin is { } position ? $" {position}" : "");
+        + (WantsMark ? $" {LegacyAnswers.Mark}" : "") + (Viewer?.StickyOrigin is { } position ? $" {position}" : "")
+        + (IsByProxy ? $" {ByProxy}" : "");
 
     private static bool Allows(Role role, string method) =>
         role is Role.Relay || (role is Role.Owner or Role.Shield or Role.Deputy && method is "GET" or "HEAD");

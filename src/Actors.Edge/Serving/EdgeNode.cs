@@ -95,6 +95,8 @@ internal sealed class EdgeNode : IEdge
             var (arrival, target) = (new Arrival(site, asked.ViewerAt(site), Follower.Sites.Key, trustedFrom), UrlText.Of(context.Request));
             if (asked.WantsMark)
                 context.Response.Headers[PeerRequest.Header] = LegacyAnswers.Mark;
+            if (asked.IsByProxy)
+                HarmlessHeaders.MarkAsByProxy(context.Request.Headers);
             var visit = _upstream.Visit(context.Request, arrival, site.RouteOf(target), target, asked.Role);
             await (asked.Role switch
             {

@@ -16,12 +16,12 @@ internal static class ForwardingSettings
             : throw block.Fault("origin-host", $"= {choice} is not possible: write origin, viewer or a host name such as www.example.com");
     }
 
-    public static TrustedProxies ReadTrustedProxies(SettingsBlock block)
+    public static TrustedProxies ReadTrustedProxies(SettingsBlock block, bool usesProxyProtocol)
     {
         const string Key = "trusted-headers";
         var (networks, all) = (ReadNetworks(block, "trusted-proxies"), TrustedProxies.AllHeaders);
         if (!block.Has(Key))
-            return new(networks);
+            return new(networks) { SetNoHeaders = usesProxyProtocol };
         if (block.Words(Key).Except(all, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } other)
             throw block.Fault(Key, $"has '{other}': possible are {string.Join(", ", all)}");
         return networks.Length == 0

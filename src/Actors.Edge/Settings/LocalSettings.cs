@@ -50,12 +50,13 @@ internal sealed record LocalSettings
     public static LocalSettings Read(SettingsBlock block, Func<long, long> maxObject, bool isEdge = true)
     {
         var limits = block.Block("limits", "url", "headers", "body", "header-time", "body-time", "idle-time", "connections");
+        var usesProxyProtocol = block.Switch("proxy-protocol", false);
         var settings = new LocalSettings
         {
             Size = cache => ReadSizes(block, cache, maxObject),
             Limit = server => ReadLimits(limits, server),
-            TrustedProxies = ForwardingSettings.ReadTrustedProxies(block),
-            RequiresProxyHeader = block.Switch("proxy-protocol", false),
+            TrustedProxies = ForwardingSettings.ReadTrustedProxies(block, usesProxyProtocol),
+            RequiresProxyHeader = usesProxyProtocol,
             Harmless = ForwardingSettings.ReadHarmlessHeaders(block),
             AccessLog = ReadAccessLog(block.Block("access-log", "file", "format"), isEdge),
             Buckets = block.Block("buckets").Names.ToDictionary(name => name, name => BucketSettings.Read(block.Block("buckets"), name)),

@@ -30,7 +30,7 @@ internal sealed record ViewerLimits(AddressList? Allowed, AddressList? Denied, R
     /// <param name="address">Null if the server does not know it, as at a Unix socket.</param>
     public bool Allows(IPAddress? address)
     {
-        if (TrustedProxies.UnknownViewer.Equals(address))
+        if (address is null || TrustedProxies.UnknownViewer.Equals(address))
             return Allowed is null && Denied is { Networks: [] };
         return Allowed?.Contains(address) != false && Denied?.Contains(address) == false;
     }

@@ -21,6 +21,12 @@ internal sealed partial class TrustedProxies(IPNetwork[] networks)
     /// <summary>A balancer passes on the headers that it does not set, so these may be the viewer's own.</summary>
     public IReadOnlyList<string> IgnoredHeaders { get; init; } = [];
 
+    /// <summary>The balancers only pass on TCP. A request has its viewer's address then, also one inside the networks.</summary>
+    public bool SetNoHeaders { get; init; }
+
+    /// <summary>The headers of a request from this address are those of a balancer.</summary>
+    public bool Believes(IPAddress? address) => !SetNoHeaders && Contains(address);
+
     public bool Contains(IPAddress? address) => address is not null
         && Array.Exists(networks, network => network.Contains(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address));
 
@@ -29,7 +35,7 @@ internal sealed partial class TrustedProxies(IPNetwork[] networks)
     public bool Unwrap(HttpRequest request)
     {
         var connection = request.HttpContext.Connection;
-        if (!Contains(connection.RemoteIpAddress))
+        if (!Believes(connection.RemoteIpAddress))
             return false;
         foreach (var name in IgnoredHeaders)
             request.Headers.Remove(name);
@@ -43,6 +49,7 @@ internal sealed partial class TrustedProxies(IPNetwork[] networks)
             request.Headers.Host = host;
         foreach (var name in request.Headers.Keys.Where(EndToEnd.IsRewriting).ToArray())
             request.Headers.Remove(name);
+        HarmlessHeaders.MarkAsByProxy(request.Headers);
         return true;
     }
 

@@ -12,10 +12,6 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
     public Task InvokeAsync(HttpContext context, IFetcher origin)
     {
         var key = origin.Key;
-
-        // A client that resumes a download counts the bytes that it has decoded, and cannot decode from the middle.
-        if (context.Request.Headers.Range.Count > 0 && options.CompressionFor(options.BehaviorFor(key)) is not CompressionScope.None)
-            context.Request.Headers.AcceptEncoding = "identity";
         var stored = store.Find(key, context.Request.Headers);
         return stored is null && store.IsOnDisk(key) ? LoadAsync(context, key, origin) : AnswerAsync(context, key, stored, origin);
     }
@@ -27,6 +23,14 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
     {
         var request = context.Request;
         var control = CacheControl.OfRequest(request.Headers);
+        if (MayGetCodedRange(request, key))
+        {
+            if (stored is null ? fetches.IsCompressedByCache(key, request.Headers) : Compression.IsMade(stored.Headers))
+                return SendPlainAsync(context, origin);
+            if (stored is not null && IsCodedWithoutRanges(stored.Headers))
+                return control.OnlyIfCached ? RefuseAsync(context) : PassAsync(context, key, "bypass", origin);
+        }
+
         var now = options.Clock.Now;
         var isForOrigin = IsForOrigin(context);
         var decision = isForOrigin
@@ -50,13 +54,34 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
             case Decision.Fetch when !fetches.IsUnstorable(key, request.Headers):
                 return FetchAsync(context, key, null, store.Variants(key).Count > 0 ? "vary-miss" : "uri-miss", mayWait: !control.NoCache, origin);
             case Decision.Refuse:
-                context.Response.StatusCode = StatusCodes.Status504GatewayTimeout;
-                return context.Response.WriteAsync("The cache has no response that fits, and the request says only-if-cached.\n");
+                return RefuseAsync(context);
             case Decision.Pass when !HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method):
                 return PassAsync(context, key, "method", origin);
             default:
                 return PassAsync(context, key, HttpMethods.IsHead(request.Method) && !isForOrigin ? "uri-miss" : "bypass", origin);
         }
+    }
+
+    private static Task RefuseAsync(HttpContext context)
+    {
+        context.Response.StatusCode = StatusCodes.Status504GatewayTimeout;
+        return context.Response.WriteAsync("The cache has no response that fits, and the request says only-if-cached.\n");
+    }
+
+    /// <summary>The origin may have compressed it on the fly. Only the origin knows which bytes a range means then.</summary>
+    private static bool IsCodedWithoutRanges(IHeaderDictionary response) =>
+        response.ContentEncoding.Count > 0 && response.AcceptRanges != "bytes";
+
+    /// <summary>The request wants a range, and its response may have a coding of the origin or of the cache.</summary>
+    private bool MayGetCodedRange(HttpRequest request, CacheKey key) => request.Headers.Range.Count > 0
+        && AcceptedCodings.Of(request.Headers.AcceptEncoding) != "identity"
+        && options.CompressionFor(options.BehaviorFor(key)) is not CompressionScope.None;
+
+    /// <summary>A range has the origin's bytes, so no variant that a cache has compressed answers it.</summary>
+    private Task SendPlainAsync(HttpContext context, IFetcher origin)
+    {
+        context.Request.Headers.AcceptEncoding = "identity";
+        return InvokeAsync(context, origin);
     }
 
     private CacheKey? Shown(CacheKey key) => options.Edge is null ? key : null;
@@ -109,6 +134,16 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                     if (!fetches.IsUnstorable(key, context.Request.Headers))
                         continue;
                 }
+                else if (MayGetCodedRange(context.Request, key) && Compression.IsMade(answer.Headers))
+                {
+                    fetches.RememberCompressed(key, context.Request.Headers);
+                    break;
+                }
+                else if (MayGetCodedRange(context.Request, key) && fetch.IsStored && IsCodedWithoutRanges(answer.Headers))
+                {
+                    await PassAsync(context, key, reason, origin);
+                    return;
+                }
                 else if (await IsBestSentFromAsync(fetch, answer, context))
                 {
                     var now = options.Clock.Now;
@@ -150,6 +185,8 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
             await SendPartsAsync(context, key, answer, reason, origin);
             return;
         }
+
+        await SendPlainAsync(context, origin);
     }
 
     /// <summary>Waits for the headers of a response. Null if too many clients wait already.</summary>

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Edge.Tests;
@@ -17,6 +18,42 @@ public sealed class CompressedCopyTests
         Assert.Contains("Content-Encoding: gzip", await edge.HeadersAsync("GET", "/a", Gzip), StringComparison.Ordinal);
 
         Assert.Equal($"206 {Text[decoded..]}", await edge.GetAsync("/a", Gzip, $"Range: bytes={decoded}-"));
+    }
+
+    [Fact]
+    public async Task Ranges_of_a_missing_text_have_the_plain_bytes_and_are_soon_hits()
+    {
+        await using var edge = await StartAsync("text/plain");
+
+        for (var from = 1; from < 6; from++)
+            Assert.Equal($"206 {Text[from..]}", await edge.GetAsync("/a", Gzip, $"Range: bytes={from}-"));
+
+        Assert.InRange(edge.Asked.Count, 1, 2);
+    }
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public async Task A_range_of_the_origins_own_gzip_file_is_what_the_origin_would_send(bool isStored, bool hasRanges)
+    {
+        const string Packed = "the bytes of the gzip file";
+        await using var edge = await TestEdge.StartAsync("preset = static");
+        edge.Origin = context =>
+        {
+            var isPacked = context.Request.Headers.AcceptEncoding == "gzip";
+            context.Response.Headers.Vary = "Accept-Encoding";
+            context.Response.Headers.ContentEncoding = isPacked ? "gzip" : null;
+            var bytes = Encoding.ASCII.GetBytes(isPacked ? Packed : Text);
+            return TypedResults.Bytes(bytes, "text/plain", enableRangeProcessing: hasRanges).ExecuteAsync(context);
+        };
+        await edge.GetAsync("/a");
+        if (isStored)
+            await edge.GetAsync("/a", Gzip);
+
+        Assert.Equal(hasRanges ? $"206 {Packed[9..]}" : $"200 {Packed}", await edge.GetAsync("/a", Gzip, "Range: bytes=9-"));
+        Assert.Equal(hasRanges ? 2 : 3, edge.Asked.Count);
     }
 
     [Theory]

@@ -13,6 +13,10 @@ internal static class Compression
     /// <summary>A browser adds these also to the requests that another site makes it send.</summary>
     private static readonly string[] Credentials = ["Cookie", "Authorization"];
 
+    /// <summary>A cache has given the response its coding, and not the origin.</summary>
+    public static bool IsMade(IHeaderDictionary response) =>
+        VariantTags.IsMade(response.ETag) || response.ContainsKey(InternalHeaders.Compressed);
+
     /// <summary>A stored copy is for everybody, unless credentials are in its key.</summary>
     public static string? ForStored(CompressionScope scope, IHeaderDictionary request, int status, IHeaderDictionary response)
     {
@@ -56,6 +60,8 @@ internal static class Compression
         response.ContentLength = null;
         if (response.ETag.ToString() is { Length: > 0 } tag)
             response.ETag = VariantTags.Of(tag, coding);
+        else
+            response[InternalHeaders.Compressed] = coding;
         return coding;
     }
 }

@@ -15,6 +15,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
     private readonly Dictionary<CacheKey, List<Fetch>> _running = [];
     private readonly Dictionary<(CacheKey, string? Site), DateTimeOffset> _unstorable = [];
     private readonly Dictionary<CacheKey, DateTimeOffset> _personal = [];
+    private readonly Dictionary<(CacheKey, string Codings), DateTimeOffset> _compressed = [];
     private readonly List<IReadOnlyList<PurgeTarget>> _purging = [];
 
     /// <summary>Of the URLs that are fetched or stored at the moment.</summary>
@@ -40,6 +41,17 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
         lock (_gate)
             return _personal.TryGetValue(key, out var until) && options.Clock.Now < until && !options.Harmless.AreAllOf(request);
     }
+
+    /// <summary>The origin has lately had none of the request's codings, so that a cache has compressed its response.</summary>
+    public bool IsCompressedByCache(CacheKey key, IHeaderDictionary request)
+    {
+        lock (_gate)
+            return _compressed.TryGetValue((key, AcceptedCodings.Of(request.AcceptEncoding)), out var until) && options.Clock.Now < until;
+    }
+
+    /// <summary>For <see cref="IsCompressedByCache"/>. A large variant is not stored when a range is all that its client wants.</summary>
+    public void RememberCompressed(CacheKey key, IHeaderDictionary request) =>
+        Remember(_compressed, (key, AcceptedCodings.Of(request.AcceptEncoding)));
 
     /// <summary>A fetch that will answer the client, held for it: the caller releases the fetch's body. Null if a new response was stored in the meantime.</summary>
     /// <param name="vary">Which requests the response is expected to fit.</param>
@@ -152,7 +164,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
             Began = options.TimeProvider.GetUtcNow(),
             Compresses = compresses,
             Harmless = options.Harmless,
-            CompressesPassing = origin.CompressesPassing,
+            CompressesPassing = origin.CompressesPassing && client.Request.Headers.Range.Count == 0,
             IsSignedIn = origin.PassesUser && client.User.Identities.Any(identity => identity.IsAuthenticated),
         };
         var response = new FetchResponse(fetch.Body, fetch.Abort, begun => OnHeaders(fetch, request, begun));

@@ -83,6 +83,8 @@ internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, HttpCa
         var (request, response) = (context.Request, context.Response);
         if (compresses is CompressionScope.None || HttpMethods.IsHead(request.Method) || HttpMethods.IsConnect(request.Method))
             return;
+        if (request.Headers.Range.Count > 0)
+            return;     // its client may have some of the origin's bytes already
         var isPersonal = !HttpMethods.IsGet(request.Method) || !options.Harmless.AreAllOf(request.Headers);
         if (Compression.ForPassing(compresses, request.Headers, isPersonal, response.StatusCode, response.Headers) is not { } coding)
             return;

@@ -7,8 +7,11 @@ namespace Actors.HttpCache.Values;
 /// <summary>The parts of a response that edges need from each other and from the origin, and that no viewer gets.</summary>
 internal static partial class InternalHeaders
 {
+    /// <summary>Marks a variant that the cache has compressed, if it has no <c>ETag</c> that says so.</summary>
+    public const string Compressed = "Actors-Compressed";
+
     private static readonly FrozenSet<string> Names =
-        FrozenSet.Create(StringComparer.OrdinalIgnoreCase, "Cache-Tag", "Surrogate-Key", Freshness.OriginAgeHeader);
+        FrozenSet.Create(StringComparer.OrdinalIgnoreCase, "Cache-Tag", "Surrogate-Key", Freshness.OriginAgeHeader, Compressed);
 
     /// <summary>A bucket's metadata counts too, because the copies of earlier versions have it.</summary>
     public static bool Contains(string name) => Names.Contains(name) || name.StartsWith("x-goog-meta-", StringComparison.OrdinalIgnoreCase);

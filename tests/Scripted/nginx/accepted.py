@@ -6,7 +6,7 @@ import re
 from email.utils import parsedate_to_datetime
 from facts import (
     codings, direct, fetched_codings, has_right_ranges, has_same_key, is_as_at_origin, is_cached, is_file, is_own, is_text, is_write,
-    keeps_plain, may_be_secret, may_store, normal, plain, sent, tag_of_variant)
+    keeps_plain, may_be_secret, may_store, normal, plain, sent, tag_of_variant, wants_plain_range)
 from visits import LAST_TAG
 
 ACCEPTED = []
@@ -144,8 +144,8 @@ def vary_of_the_whole_text(d, x):
 
 @accept("fetch accept-encoding")
 def few_spellings_of_codings(d, x):
-    """An edge asks for the codings in one of few spellings, so that similar viewers share a copy, and for a range as plain bytes."""
-    return is_cached(x) and d.edge == fetched_codings(x.request)
+    """An edge asks for the codings in one of few spellings, so that similar viewers share a copy. It asks for plain bytes to cut them."""
+    return is_cached(x) and (d.edge == fetched_codings(x.request) or d.edge == "identity" and wants_plain_range(x))
 
 
 @accept("status")
@@ -170,15 +170,15 @@ def confirms_without_a_copy(d, x):
 
 
 @accept("status", "body", "answer (content-range|content-encoding|content-type|etag|vary)")
-def ranges_of_plain_bytes(d, x):
-    """An edge cuts ranges from the plain bytes of any answer. nginx needs a stored one with a length, and may cut compressed bytes."""
+def ranges_of_the_origins_bytes(d, x):
+    """An edge cuts ranges from the origin's bytes of any answer. nginx needs a stored one with a length."""
     differs = d.aspect == "status" and d.nginx in (200, 206, 416) or x.resource.compresses or d.aspect == "answer content-type"
     return is_cached(x) and differs and has_right_ranges(x)
 
 
 @accept("body", "answer (content-encoding|etag|content-length)")
 def whole_for_a_range(d, x):
-    """If an edge answers a range with the whole object, that has the plain bytes too."""
+    """If an edge answers a range with the whole object, that has the origin's bytes too."""
     return is_cached(x) and x.request["range"] and x.resource.compresses and is_as_at_origin(d, x)
 
 
@@ -281,6 +281,16 @@ def range_of_an_answer_that_is_not_stored(d, x):
     """An edge asks for the whole object, and for the range once it knows that it may not store it. nginx asks only once."""
     ranges = [request["range"] for request, _ in x.edge.fetches]
     return x.resource.status == 200 and not may_store(x) and ranges == ["", x.request["range"] or None]
+
+
+@accept("fetches")
+def range_of_a_compressed_answer(d, x):
+    """An edge fetches the plain bytes of a text that it compresses. It leaves a range to an origin that compresses without ranges."""
+    if not (is_cached(x) and x.request["range"] and x.resource.status == 200 and x.edge.fetches and d.edge <= d.nginx + 2):
+        return False
+    last = x.edge.fetches[-1][0]
+    is_left_to_origin = last["range"] and x.resource.compresses and not x.resource.has_ranges
+    return is_left_to_origin or last["accept-encoding"] == "identity" and wants_plain_range(x)
 
 
 @accept("fetches")

@@ -64,13 +64,16 @@ def codings(request):
 
 def fetched_codings(request):
     liked = [name for name in ("br", "gzip", "zstd") if name in request["accept-encoding"].split(", ")]
-    if request["range"]:
-        return "identity"
     return ",".join(liked) or ("identity" if request["accept-encoding"] else None)
 
 
+def wants_plain_range(x):
+    """The edge would compress the whole answer itself."""
+    return x.request["range"] and is_text(x) and not plain(x)["content-encoding"]
+
+
 def keeps_plain(x):
-    return x.resource.status != 200 or x.request["range"] and is_cached(x) or "no-transform" in x.resource["cache-control"]
+    return x.resource.status != 200 or x.request["range"] or "no-transform" in x.resource["cache-control"]
 
 
 def may_be_secret(x):
@@ -117,8 +120,8 @@ def direct(x, without=(), more=(), **changes):
 
 
 def plain(x):
-    """The origin's whole answer. For a range, that has the plain bytes."""
-    return direct(x, without=[*CONDITIONS, "accept-encoding" if x.request["range"] and is_cached(x) else ""])
+    """The origin's whole answer."""
+    return direct(x, without=CONDITIONS)
 
 
 def is_as_at_origin(d, x):
@@ -131,12 +134,12 @@ def is_as_at_origin(d, x):
 
 
 def has_right_ranges(x):
-    """The edge has answered as an origin would that cuts ranges from its plain bytes."""
+    """The edge has answered as an origin would that cuts ranges from its own bytes."""
     answer = x.edge.answer
-    if x.resource.status != 200 or not x.request["range"] or answer["content-encoding"]:
+    if x.resource.status != 200 or not x.request["range"] or answer["content-encoding"] not in ("", plain(x)["content-encoding"]):
         return False
     ranges = x.request["range"].removeprefix("bytes=").split(",")
-    parts = [direct(x, ["range", "accept-encoding"], [("Range", "bytes=" + text)], has_ranges=True) for text in ranges]
+    parts = [direct(x, ["range"], [("Range", "bytes=" + text)], has_ranges=True) for text in ranges]
     parts = [part for part in parts if part.status != 416] or parts[:1]
     if len(parts) > 1:
         return answer.status == 206 and all(f"{part['content-range']}\r\n\r\n".encode() + part.body in answer.body for part in parts)

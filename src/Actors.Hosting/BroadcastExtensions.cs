@@ -15,7 +15,7 @@ public static class BroadcastExtensions
     /// <inheritdoc cref="IBroadcastGroup.BroadcastAsync"/>
     public static Task<(BroadcastResult Result, MessageId Id)> BroadcastAsync(
         this IBroadcastGroup group, ReadOnlyMemory<byte> payload, CancellationToken cancellation) =>
-        Cancellable.RunAsync(() => group.BroadcastAsync(payload.ToArray()), cancellation);
+        Cancellable.RunAsync(() => group.BroadcastAsync(payload), cancellation);
 
     /// <inheritdoc cref="IBroadcastGroup.MembersAsync"/>
     public static Task<BroadcastView> MembersAsync(this IBroadcastGroup group, CancellationToken cancellation) =>

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Actors.Broadcast;
@@ -34,14 +33,18 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
     {
         if (group is OutsideGroup outside)
             throw new ProblemException(new Problem(409, "not-a-member", outside.Refusal));
-        var after = EventStream.ResumeAfter(context.Request, new Query(context, "after"));
-        var position = after;
+        var after = ResumeAfter(context);
+        var cursor = after;
+        var isResumed = after is not null;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
+
+        // A client with a plain number relies on the error 'compacted'.
+        var events = after is { Run: > 0 } ? group.SubscribeAsync(after, end.Token) : group.ListenAsync(after?.Position, end.Token);
         try
         {
-            await EventStream.WriteAsync(context.Response, group.ListenAsync(after, end.Token), () => position?.ToString(CultureInfo.InvariantCulture), isResumed: after is not null, (packet, delivered) =>
+            await EventStream.WriteAsync(context.Response, events, () => cursor?.ToString(), isResumed, (packet, delivered) =>
             {
-                position = delivered.Position;
+                cursor = delivered.Cursor;
                 Write(packet, delivered);
             }, end);
         }
@@ -53,6 +56,20 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
         {
             // The client left, or the node stops. The client can resume at another node.
         }
+    }
+
+    /// <summary>The cursor in <c>Last-Event-ID</c>, or else in the parameter <c>after</c>. Null when the request has neither.</summary>
+    private static BroadcastCursor? ResumeAfter(HttpContext context)
+    {
+        var query = new Query(context, "after");
+        var header = context.Request.Headers["Last-Event-ID"].ToString();
+        if (header.Length > 0)
+            return Parse("Last-Event-ID", header);
+        return query.Has("after") ? Parse("after", Encoding.UTF8.GetString(query.Bytes("after"))) : null;
+
+        static BroadcastCursor Parse(string name, string text) => BroadcastCursor.TryParse(text, out var cursor)
+            ? cursor
+            : throw new ProblemException(Problem.BadParameter(name, "must be the id of an event of this group, or a whole number"));
     }
 
     private static async Task<(BroadcastResult Result, MessageId Id)> OutcomeAsync(IBroadcastGroup group, ReadOnlyMemory<byte> payload, CancellationToken end)
@@ -79,7 +96,7 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
 
     private static void Write(ArrayBufferWriter<byte> packet, Delivered delivered)
     {
-        packet.Write(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"id: {delivered.Position}\nevent: {(delivered.Missed > 0 ? "missed" : "message")}\ndata: ")));
+        packet.Write(Encoding.UTF8.GetBytes($"id: {delivered.Cursor}\nevent: {(delivered.Missed > 0 ? "missed" : "message")}\ndata: "));
         using (var json = new Utf8JsonWriter(packet, TextOrBase64.Readable))
         {
             json.WriteStartObject();

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json.Serialization;
 using Actors.Backups;
+using Actors.Broadcast;
 using Actors.Clustering;
 using Actors.Hosting.Monitoring;
 using Actors.Membership;
@@ -180,6 +181,10 @@ internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyL
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<SwitchEntry>? RunOnce { get; init; }
 
+    /// <summary>The broadcast groups. Left out when there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<BroadcastEntry>? Broadcast { get; init; }
+
     /// <summary>Left out while nothing is stuck.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<TroubleEntry>? Stuck { get; init; }
@@ -218,6 +223,8 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
         var status = await CollectAsync(one);
         if (heldSpace is not null && await heldSpace is { Count: > 0 } lines)
             status = status with { Warnings = [.. status.Warnings ?? [], .. lines] };
+        if (one is null)
+            status = status with { Broadcast = await BroadcastAsync(request.Get<IBroadcast>()) };
         await request.Context.AnswerAsync(projections is null ? status : status with { Projections = await projections });
     }
 
@@ -252,6 +259,13 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
             Retired = health.Retired.Count > 0 ? [.. health.Retired.Select(RetiredEntry.Of)] : null,
             Backup = one is null && admin.BackupStatus is var backup && backup != new BackupStatus() ? BackupState.Of(backup) : null,
         };
+    }
+
+    private async Task<BroadcastEntry[]?> BroadcastAsync(IBroadcast broadcast)
+    {
+        var groups = broadcast.Groups.Where(group => !self.OwnBroadcastGroups.Contains(group.Value));
+        var entries = await Task.WhenAll(groups.Select(group => BroadcastEntry.OfAsync(broadcast, group)));
+        return entries.Length > 0 ? entries : null;
     }
 
     private async Task<ClusterReport> ExamineAsync(GroupId? group)

@@ -1,11 +1,7 @@
-using System.Text.Json;
 using Actors.Broadcast;
 using Actors.Hosting.Http.Recording;
 
 namespace Actors.Hosting.Http.Page;
-
-/// <summary>A broadcast group, with its guarantees in a few words.</summary>
-internal sealed record BroadcastPicture(string Group, string Spec, IReadOnlyList<string> Members);
 
 /// <summary>What the page shows at one moment.</summary>
 /// <param name="Status">As <c>GET /v1/status</c>.</param>
@@ -15,7 +11,7 @@ internal sealed record BroadcastPicture(string Group, string Spec, IReadOnlyList
 /// <param name="Trials">What a person does to each node. Nodes that do not answer are left out.</param>
 /// <param name="Up">The <c>actors up</c> that runs the nodes; null for none.</param>
 internal sealed record ClusterPicture(
-    StatusDocument Status, IReadOnlyList<BroadcastPicture> Broadcast, IReadOnlyList<TimeLineRow> Rows, IReadOnlyList<Event> Events,
+    StatusDocument Status, IReadOnlyList<BroadcastEntry> Broadcast, IReadOnlyList<TimeLineRow> Rows, IReadOnlyList<Event> Events,
     IReadOnlyDictionary<string, object> Trials, object? Up)
 {
     /// <summary>As <c>GET /v1/application</c>.</summary>
@@ -29,8 +25,6 @@ internal sealed class ClusterWatch(
     StatusEndpoint status, RecordingEndpoint own, NodeInfo self, IBroadcast broadcast, RecordingExchange others,
     ApplicationEndpoint application, UpCluster? up = null) : IDisposable
 {
-    private static readonly TimeSpan BroadcastPatience = TimeSpan.FromMilliseconds(200);
-
     /// <summary>A node that had a sample so many seconds ago may still run.</summary>
     private const int JustNow = 3;
 
@@ -89,7 +83,7 @@ internal sealed class ClusterWatch(
             _events = Story.Of(names.SelectMany(name => Of(name).Moments.Select(moment => (name, moment))));
         return new ClusterPicture(
             document,
-            await Task.WhenAll(broadcast.Groups.Select(MembersAsync)),
+            await Task.WhenAll(broadcast.Groups.Select(group => BroadcastEntry.OfAsync(broadcast, group))),
             [.. _rows],
             _events,
             recordings.Where(each => each.Recording?.Trial is not null).ToDictionary(each => each.Name, each => each.Recording!.Trial!),
@@ -113,29 +107,6 @@ internal sealed class ClusterWatch(
         var samples = SampleFile.Read(SampleFile.PathIn(known.Folder), after, now);
         var mayRun = (samples.Count > 0 ? samples[^1].Second : after) > now - JustNow;
         return (mayRun ? await others.AskAsync(id, after) : null) ?? new NodeRecording(samples, [], null);
-    }
-
-    private static string InWords(BroadcastSpec spec)
-    {
-        return $"{Word(spec.Reliability)} · {(spec.Ordering is Ordering.None ? "no" : Word(spec.Ordering))} order · {Word(spec.Faults)} faults";
-
-        static string Word(Enum value) => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString()).Replace(',', '+');
-    }
-
-    private async Task<BroadcastPicture> MembersAsync(Membership.GroupId id)
-    {
-        var settings = broadcast.Group(id).Settings;
-        var configured = new BroadcastPicture(id.Value, InWords(settings.Spec), [.. settings.Members.Select(node => node.Value)]);
-        try
-        {
-            return settings.MayJoin is not null && await broadcast.Group(id).MembersAsync().WaitAsync(BroadcastPatience) is { Number: > 0 } view
-                ? configured with { Members = [.. view.Members.Select(member => member.Node.Value)] }
-                : configured;
-        }
-        catch (TimeoutException)
-        {
-            return configured;
-        }
     }
 
     private NodeHistory Of(string node)

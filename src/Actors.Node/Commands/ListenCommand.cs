@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net.ServerSentEvents;
 using System.Text.Json;
+using Actors.Broadcast;
 
 namespace Actors.Node.Commands;
 
@@ -27,6 +28,7 @@ internal static class ListenCommand
         using var json = JsonDocument.Parse(item.Data);
         var message = json.RootElement;
         var what = item.EventType == "missed" ? $"{message.GetProperty("missed")} messages before this one are missing on this node" : EscapedText.Of(message, "text");
-        return $"{item.EventId}\t{item.EventType}\t{message.GetProperty("origin").GetString()}\t{message.GetProperty("sequence")}\t{what}";
+        var position = BroadcastCursor.TryParse(item.EventId, out var cursor) ? $"{cursor.Position}" : item.EventId;
+        return $"{position}\t{item.EventType}\t{message.GetProperty("origin").GetString()}\t{message.GetProperty("sequence")}\t{what}";
     }
 }

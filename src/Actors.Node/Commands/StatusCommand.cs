@@ -42,6 +42,8 @@ internal static class StatusCommand
                 await terminal.Error.WriteLineAsync(line);
             foreach (var line in Verdict(status).Concat(BacklogEntry.Lines(status)).Concat(BackupLines.Status(status.Backup)))
                 await terminal.Error.WriteLineAsync(line);      // scripts read the table
+            foreach (var group in status.Broadcast ?? [])
+                await terminal.Error.WriteLineAsync(group.Line());
             foreach (var projection in status.Projections ?? [])
                 await terminal.Error.WriteLineAsync(EscapedText.Escape(projection.Line()));
             foreach (var line in (application.Imports ?? []).SelectMany(import => import.Lines))

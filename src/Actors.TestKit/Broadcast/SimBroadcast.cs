@@ -19,6 +19,7 @@ public sealed class SimBroadcast
     private readonly SeededRandom? _wrongClocks;
     private readonly Dictionary<NodeId, int> _sent = [];
     private readonly Dictionary<NodeId, ListState> _states = [];
+    private readonly Dictionary<NodeId, BroadcastHandle> _handles = [];
 
     /// <summary>Adds a node for each member in <paramref name="settings"/> and starts the group on them.</summary>
     /// <param name="simulation">Created with options from <see cref="SimBroadcastOptions.Apply"/>.</param>
@@ -60,6 +61,12 @@ public sealed class SimBroadcast
     /// <summary>The state of a node's present incarnation.</summary>
     internal ListState StateOf(NodeId node) => _states[node];
 
+    /// <summary>The group, as the application on a node has it since the node's last start.</summary>
+    internal IBroadcastGroup GroupAt(NodeId node) => _handles[node].Group(_settings.Id);
+
+    /// <inheritdoc cref="BroadcastHandle.TroubleOf"/>
+    internal string? TroubleAt(NodeId node) => _handles[node].TroubleOf(_settings.Id);
+
     /// <summary>Called with every message that a node sends.</summary>
     internal Action<BroadcastMessage>? Sent { get; set; }
 
@@ -70,12 +77,15 @@ public sealed class SimBroadcast
     /// <returns>The text; null when the node is down.</returns>
     public string? Broadcast(NodeId node, int bytes = 0)
     {
-        if (_simulation.Find(node) is not { IsUp: true, CurrentLife: { } life } at)
+        if (_simulation.Find(node) is not { IsUp: true, CurrentLife: { } life })
             return null;
         var text = $"{node}.{_sent[node] = _sent.GetValueOrDefault(node) + 1}".PadRight(bytes, ' ');
         Checker.OnBroadcast(node, life.Number, text);
-        at.Actor(BroadcastNode.Name).Tell(new ForParticipant(_settings.Id, new BroadcastRequest(
-            Encoding.UTF8.GetBytes(text), (result, id) => Checker.OnResult(text, result, id))), ActorRefs.NoSender);
+        var buffer = Encoding.UTF8.GetBytes(text);
+        _ = GroupAt(node).BroadcastAsync(buffer).ContinueWith(
+            sent => Checker.OnResult(text, sent.Result.Result, sent.Result.Id),
+            CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        Array.Fill(buffer, (byte)'#');      // the application reuses its buffer
         return text;
     }
 
@@ -132,6 +142,7 @@ public sealed class SimBroadcast
         var cluster = new ClusterNode(SimParts.Of(context, Nodes) with { Disk = disk }, replicated is null ? [] : [replicated]);
         var settings = KeepsState ? _settings with { State = () => _states[context.Id] = new ListState(_simulation) } : _settings;
         var node = cluster.StartBroadcast([WithKeys(settings, context.Id, context.Life)]);
+        _handles[context.Id] = (BroadcastHandle)cluster.Broadcast!;
         if (_settings.Members.Count <= BroadcastSettings.MaxMembers)        // hints cost time for each pair of nodes, so a large group does without them
             SimParts.PassHints(context, cluster);
         var member = Checker.Begin(context.Id, context.Life);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.ComponentModel;
 using Actors.Membership;
 using Actors.Timing;
@@ -34,6 +35,9 @@ public sealed record BroadcastEnvironment
 
     /// <summary>The present nodes of the cluster, for <see cref="BroadcastSettings.IsOpen"/>. It must be cheap and thread-safe.</summary>
     internal Func<IReadOnlyList<NodeId>>? ClusterNodes { get; init; }
+
+    /// <summary>Participants write here why they cannot deliver, so that a health check need not wait for them. Null: they can.</summary>
+    internal ConcurrentDictionary<GroupId, string?> Troubles { get; } = [];
 
     /// <summary>How a caller continues after an answer. In a simulation it continues at once, on the only thread.</summary>
     internal TaskCreationOptions Continuations { get; init; } = TaskCreationOptions.RunContinuationsAsynchronously;

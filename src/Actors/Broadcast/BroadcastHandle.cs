@@ -47,6 +47,11 @@ internal sealed class BroadcastHandle : IBroadcast
         throw new KeyNotFoundException($"no broadcast group '{id}' is configured on {Node}; there are: {string.Join(", ", _groups.Keys)}");
     }
 
+    /// <summary>Why this node cannot deliver the messages of a group, and what helps. Null when it knows no reason.</summary>
+    /// <remarks>A group that a log orders is stuck when that log is, which reports it like each replicated group.</remarks>
+    public string? TroubleOf(GroupId id) =>
+        Group(id) is OutsideGroup outside ? outside.Trouble : _environment.Troubles.GetValueOrDefault(id);
+
     /// <summary>See <see cref="MoveMembers"/>. This node must have a participant of the group.</summary>
     public Task<string> MoveAsync(
         GroupId group, IReadOnlyList<NodeId> leaving, IReadOnlyList<NodeId> dead, IReadOnlyList<NodeId> candidates)
@@ -78,7 +83,10 @@ internal sealed class BroadcastHandle : IBroadcast
         {
             var atEnd = ended.IsCancellationRequested ? BroadcastResult.NotAMember : BroadcastResult.Unknown;
             var done = new PendingCall<(BroadcastResult, MessageId)>((atEnd, default), continuations, ended);
-            participant(new BroadcastRequest(payload, (result, id) => done.Complete((result, id))));
+
+            // Members keep and send the message after the call has ended. One that is too long is only measured.
+            var owned = payload.Length > settings.MaxMessageBytes ? payload : payload.ToArray();
+            participant(new BroadcastRequest(owned, (result, id) => done.Complete((result, id))));
             return done.Task;
         }
 
@@ -103,7 +111,28 @@ internal sealed class BroadcastHandle : IBroadcast
             return done.Task;
         }
 
-        public async IAsyncEnumerable<Delivered> ListenAsync(long? after, [EnumeratorCancellation] CancellationToken cancellation)
+        public IAsyncEnumerable<Delivered> ListenAsync(long? after, CancellationToken cancellation) =>
+            ReadAsync(after is { } position ? new BroadcastCursor(Run: 0, position) : null, reportsGaps: false, cancellation);
+
+        public async IAsyncEnumerable<Delivered> SubscribeAsync(
+            BroadcastCursor? after, [EnumeratorCancellation] CancellationToken cancellation)
+        {
+            do
+            {
+                await foreach (var delivered in ReadAsync(after, reportsGaps: true, cancellation).ConfigureAwait(false))
+                {
+                    after = delivered.Cursor;
+                    yield return delivered;
+                }
+
+                after ??= BroadcastCursor.OfUnknownRun;     // the participant has restarted before this reader's first delivery
+            }
+            while (!ended.IsCancellationRequested);
+        }
+
+        /// <summary>Reads until the reader is too slow or the participant restarts. Without reports of gaps, that is an error.</summary>
+        private async IAsyncEnumerable<Delivered> ReadAsync(
+            BroadcastCursor? after, bool reportsGaps, [EnumeratorCancellation] CancellationToken cancellation)
         {
             if (ended.IsCancellationRequested)
                 throw new ObjectDisposedException(null, "the actor system has ended");      // a caller that listens again would spin
@@ -114,7 +143,7 @@ internal sealed class BroadcastHandle : IBroadcast
                 AllowSynchronousContinuations = continuations is TaskCreationOptions.None,
             });
             using var atEnd = ended.Register(() => channel.Writer.TryComplete());
-            participant(new Listen(after, Take, (completeAfter, last) => channel.Writer.TryComplete(new NotKeptException(completeAfter, last))));
+            participant(new Listen(after?.Position, Take, End) { Run = after?.Run ?? 0, ReportsGaps = reportsGaps });
             try
             {
                 await foreach (var delivered in channel.Reader.ReadAllAsync(cancellation).ConfigureAwait(false))
@@ -129,9 +158,12 @@ internal sealed class BroadcastHandle : IBroadcast
             {
                 if (channel.Writer.TryWrite(delivered))
                     return true;
-                channel.Writer.TryComplete(new NotKeptException(delivered.Position - 1, delivered.Position));       // the reader is too slow, and has not got this message
+                End(delivered.Position - 1, delivered.Position);       // the reader is too slow, and has not got this message
                 return false;
             }
+
+            void End(long completeAfter, long last) =>
+                channel.Writer.TryComplete(reportsGaps ? null : new NotKeptException(completeAfter, last));
         }
     }
 }

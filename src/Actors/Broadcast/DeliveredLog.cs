@@ -3,7 +3,8 @@ using Akka.Actor;
 namespace Actors.Broadcast;
 
 /// <summary>The messages that this incarnation has delivered and still keeps, and its listeners.</summary>
-internal sealed class DeliveredLog(int kept)
+/// <param name="run">See <see cref="BroadcastCursor.Run"/>.</param>
+internal sealed class DeliveredLog(int kept, ParticipantId member, long run)
 {
     private readonly Queue<Delivered> _log = new();
     private readonly List<Listen> _listeners = [];
@@ -16,7 +17,7 @@ internal sealed class DeliveredLog(int kept)
 
     public void Add(MessageId id, ReadOnlyMemory<byte> payload, long missed = 0)
     {
-        var delivered = new Delivered(++Last, id, payload) { Missed = missed };
+        var delivered = new Delivered(++Last, id, payload) { Missed = missed, Run = run };
         _log.Enqueue(delivered);
         if (_log.Count > kept)
             _log.Dequeue();
@@ -37,10 +38,19 @@ internal sealed class DeliveredLog(int kept)
     public void Add(Listen request)
     {
         var after = request.After ?? Last;
-        if (after < CompleteAfter || after > Last)
+        var isOfOtherRun = after > Last || (request.Run != 0 && request.Run != run);
+        if (isOfOtherRun || after < CompleteAfter)
         {
-            request.Refused(CompleteAfter, Last);
-            return;
+            if (!request.ReportsGaps)
+            {
+                request.Refused(CompleteAfter, Last);
+                return;
+            }
+
+            var missed = isOfOtherRun ? Math.Max(CompleteAfter, 1) : CompleteAfter - after;
+            after = CompleteAfter;
+            if (!request.Listener(new Delivered(after, new MessageId(member, 0), default) { Missed = missed, Run = run }))
+                return;
         }
 
         foreach (var delivered in _log)
@@ -58,7 +68,7 @@ internal sealed class DeliveredLog(int kept)
         foreach (var request in _listeners)
         {
             if (Last == 0)
-                next.Tell(request with { After = 0 });
+                next.Tell(request with { After = 0, Run = 0 });
             else
                 request.Refused(0, 0);
         }

@@ -26,9 +26,21 @@ public interface IBroadcastGroup
 
     /// <summary>Sends a message to all members, including this one. The task completes when this member has delivered or refused the message.</summary>
     /// <remarks>A message that was not refused is sent for as long as this process runs. A caller that stops waiting does not learn the result.</remarks>
+    /// <param name="payload">The call copies it, so the caller may reuse its memory at once.</param>
     Task<(BroadcastResult Result, MessageId Id)> BroadcastAsync(ReadOnlyMemory<byte> payload);
 
-    /// <summary>The messages that this member delivers, in order.</summary>
+    /// <summary>The messages that this member delivers, in order. Each gap is an item with <see cref="Delivered.Missed"/>.</summary>
+    /// <remarks>
+    /// A reader that is too slow, or whose cursor is too old or of another run, gets such an item, and then the oldest kept delivery.
+    /// After a cursor of another run, messages may come again. The stream ends with the actor system, and at once on a node that can
+    /// never be a member.
+    /// </remarks>
+    /// <param name="after">A <see cref="Delivered.Cursor"/>, or <see cref="BroadcastCursor.Start"/>. Null: from the next delivery.</param>
+    /// <param name="cancellation">Ends the subscription.</param>
+    IAsyncEnumerable<Delivered> SubscribeAsync(BroadcastCursor? after = null, CancellationToken cancellation = default) =>
+        ListenAsync(after?.Position, cancellation);
+
+    /// <summary>As <see cref="SubscribeAsync"/>, but it throws when the reader falls behind, and its position knows no run.</summary>
     /// <param name="after">Start after this <see cref="Delivered.Position"/>. 0: with the first delivery. Null: with the next delivery.</param>
     /// <param name="cancellation">Ends the listening.</param>
     /// <exception cref="NotKeptException">

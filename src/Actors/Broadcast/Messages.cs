@@ -174,7 +174,17 @@ public sealed record Delivered(long Position, MessageId Id, ReadOnlyMemory<byte>
     /// 0 for a message. Otherwise a marker: this member lacks so many messages of <see cref="MessageId.Origin"/>, up to <see cref="MessageId.Sequence"/>. It
     /// came late, was away for too long, or all members that had the messages crashed.
     /// </summary>
+    /// <remarks>
+    /// With the sequence 0, it is a subscriber that lacks so many deliveries of this member, from any senders. If the subscriber's cursor
+    /// is of another run, the number is unknown, and this is at least 1.
+    /// </remarks>
     public long Missed { get; init; }
+
+    /// <summary>The place to resume after, with <see cref="IBroadcastGroup.SubscribeAsync"/>.</summary>
+    public BroadcastCursor Cursor => new(Run, Position);
+
+    /// <summary>See <see cref="BroadcastCursor.Run"/>.</summary>
+    internal long Run { get; init; }
 }
 
 /// <summary>Local → participant: broadcast this message. The participant calls <paramref name="Done"/> once.</summary>
@@ -195,4 +205,11 @@ internal sealed record AskMembers(Action<BroadcastView> Answer) : INoSerializati
 
 /// <summary>Local → participant: call <paramref name="Listener"/> with every delivery after <paramref name="After"/> (null: from now on), until it returns false.</summary>
 /// <param name="Refused">Called instead when the participant does not have these deliveries. It gets the lowest and the highest possible position.</param>
-internal sealed record Listen(long? After, Func<Delivered, bool> Listener, Action<long, long> Refused) : INoSerializationVerificationNeeded;
+internal sealed record Listen(long? After, Func<Delivered, bool> Listener, Action<long, long> Refused) : INoSerializationVerificationNeeded
+{
+    /// <summary>True to get a marker in place of deliveries that are not kept. Then only a restart refuses the listener.</summary>
+    public bool ReportsGaps { get; init; }
+
+    /// <summary>The run that counted <see cref="After"/>. See <see cref="BroadcastCursor.Run"/>.</summary>
+    public long Run { get; init; }
+}

@@ -268,6 +268,20 @@ internal abstract partial class Participant : ParticipantBase
         if (_lacksState)
             NeedState(null);
         ForgetGiving();
+        Environment.Troubles[Settings.Id] = FindTrouble();
+    }
+
+    private string? FindTrouble()
+    {
+        if (IsOutside && (View is not null || !Settings.Members.Contains(Id.Node)))
+            return BroadcastTroubles.NotJoined(Settings.Id, Id.Node);
+        if (View is null)
+            return ViewsChange || Settings.Spec.NeedsMajority ? BroadcastTroubles.NotBootstrapped(Settings.Id, Members) : null;
+        if (!Settings.Spec.NeedsMajority)
+            return null;
+        List<NodeId> counting = [.. Founders.Where(founder => !IsOver(founder)).Select(founder => founder.Node)];
+        List<NodeId> silent = [.. Peers.Where(peer => peer.IsSuspected).Select(peer => peer.Node).Intersect(counting)];
+        return BroadcastTroubles.OfMajority(Settings, Members, counting, silent);
     }
 
     private void OnHint(PeerHint m)

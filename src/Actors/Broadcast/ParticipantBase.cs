@@ -10,6 +10,7 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
     private readonly KeyValuePair<string, object?> _groupTag;
     private readonly Dictionary<MessageId, Action<BroadcastResult, MessageId>> _pending = [];     // own messages that are not delivered here yet
     private readonly Lives _lives;
+    private readonly TimeSpan _startedAt;
     private bool _flushQueued;
 
     protected ParticipantBase(BroadcastEnvironment environment, BroadcastSettings settings, Lives lives)
@@ -19,7 +20,8 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
         Id = new ParticipantId(environment.Node, lives.Next());
         Random = new Random(environment.Seed);
         Log = Context.GetLogger();
-        Deliveries = new DeliveredLog(settings.DeliveredKept);
+        Deliveries = new DeliveredLog(settings.DeliveredKept, Id, run: settings.Spec.OrderedBy is Orderer.Log ? 0 : Id.Incarnation);
+        _startedAt = Now;
         _groupTag = new KeyValuePair<string, object?>("group", settings.Id.Value);
         BroadcastMetrics.Begin(_groupTag);
     }
@@ -127,8 +129,20 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
     /// <summary>Tells listeners that messages are missing here. <paramref name="at"/>: the position of this marker. Null for the next position.</summary>
     protected void Miss(ParticipantId origin, long upTo, long missed, long? at = null)
     {
-        BroadcastMetrics.Missed.Add(missed, _groupTag);
-        Log.Warning("[{0}] this member misses {1} messages of {2} up to number {3}: it came late, was away for longer than stability-timeout, or all members that had them crashed", Settings.Id, missed, origin, upTo);
+        // The others keep messages for a member for the stability timeout. So what they have forgotten sooner was sent before it started.
+        var isBeforeStart = missed == upTo && Now - _startedAt < Settings.StabilityTimeout;
+        if (isBeforeStart)
+        {
+            Log.Info("[{0}] this member starts after {1} earlier messages, which the others no longer keep", Settings.Id, missed);
+        }
+        else
+        {
+            BroadcastMetrics.Missed.Add(missed, _groupTag);
+            Log.Warning(
+                "[{0}] this member misses {1} messages of {2} up to number {3}: it came late, was away for longer than "
+                + "stability-timeout, or all members that had them crashed", Settings.Id, missed, origin, upTo);
+        }
+
         if (at is { } position)
             Deliveries.GoOnAfter(position - 1);
         Deliveries.Add(new MessageId(origin, upTo), default, missed);

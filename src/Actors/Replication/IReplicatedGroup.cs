@@ -106,6 +106,7 @@ public readonly record struct GroupEvent(long Index, ReadOnlyMemory<byte> Key, R
 }
 
 /// <summary>A client of one replicated group. It finds the primary, keeps a session and retries requests. No command is applied twice.</summary>
+/// <remarks>The caller may reuse the memory that it has passed when the call's task or stream has ended, with any result.</remarks>
 public interface IReplicatedGroup
 {
     /// <summary>The group's name.</summary>

@@ -25,7 +25,7 @@ internal sealed class KeyspaceKeys(Keyspace keyspace) : IReplicatedGroup, IHasSh
 
     public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
         => mode is ReadMode.Near && keyspace.AskHolder is { } ask && KeyValueCodec.ReadQuery(query.Span) is { Op: KeyValueOp.Get } get && keyspace.NearOf(get.Key) is not null
-            ? ask(query, timeout)
+            ? ask(query.ToArray(), timeout)
             : QueryHereAsync(query, mode, timeout);
 
     /// <summary>Answers a near read as the holder of its key. Any thread may call <paramref name="complete"/>.</summary>

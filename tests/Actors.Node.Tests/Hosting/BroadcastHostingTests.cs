@@ -9,6 +9,7 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 
 namespace Actors.Tests.HostingTests;
@@ -143,6 +144,7 @@ public sealed class BroadcastHostingTests : IDisposable
             """);
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddReplicatedNode(config);
+        builder.Services.AddHealthChecks();
         using var host = builder.Build();
         await host.StartAsync();
 
@@ -152,6 +154,11 @@ public sealed class BroadcastHostingTests : IDisposable
         Assert.Equal(["n2", "n3", "n4", "n5"], (await news.MembersAsync()).Members.Select(member => member.Node.Value));
         Assert.Contains("fixed members", await news.JoinAsync(new NodeId("n1")), StringComparison.Ordinal);
         Assert.False(await news.ListenAsync().GetAsyncEnumerator().MoveNextAsync());
+        var checks = host.Services.GetRequiredService<HealthCheckService>();
+        var health = (await checks.CheckHealthAsync(check => check.Name == "broadcast")).Entries["broadcast"];
+        Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.StartsWith("n1 hears nothing of broadcast group 'news'", health.Description, StringComparison.Ordinal);
+        Assert.Equal(["akka", "replication"], health.Tags.Order());     // no probe of a roll-out runs it
         await host.StopAsync();
     }
 

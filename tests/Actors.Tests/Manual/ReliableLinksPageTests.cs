@@ -18,7 +18,7 @@ public sealed class ReliableLinksPageTests
         using var replies = new System.Collections.Concurrent.BlockingCollection<object>();
         var producer = desk.ActorOf(Props.Create(() => new Customer(replies)));
 
-        var settings = new DeliverySettings { Guarantee = Guarantee.EffectivelyOnce, Level = AckLevel.Processed };
+        var settings = new DeliverySettings { Guarantee = Actors.Delivery.Guarantee.EffectivelyOnce, Level = AckLevel.Processed };
 
         // Where the consumer lives: whatever it tells to the Sender of a message is the reply to that message.
         new ReliableDelivery(shop).Receiver("orders", consumer, PayloadCodec.Text, settings);

@@ -107,6 +107,8 @@ export const isPresent = name => cluster.nodes.some(node => node.name === name &
 
 /** The condition of a broadcast group, as a tone and a few words. */
 export function healthOfBroadcast(group) {
+  if (group.trouble)
+    return ["bad", group.trouble];
   const absent = group.members.filter(name => !isPresent(name));
   return absent.length === 0 ? ["good", "complete"] : ["warn", `without ${absent.join(", ")}`];
 }

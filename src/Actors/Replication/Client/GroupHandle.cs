@@ -52,7 +52,9 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     {
         var done = NewRequest();
         var span = UntracedWork.IsRunning ? null : Tracing.StartClient(id);
-        client(new Submit(command, token, timeout, Complete) { Trace = span?.Context ?? default });
+
+        // The log and the messages to other replicas keep these bytes after the call has ended.
+        client(new Submit(command.ToArray(), token.ToArray(), timeout, Complete) { Trace = span?.Context ?? default });
         return done.Task;
 
         void Complete(GroupReply reply)
@@ -66,7 +68,7 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
     {
         var done = NewRequest();
-        client(new Query(query, mode, timeout, done.Complete));
+        client(new Query(query.ToArray(), mode, timeout, done.Complete));
         return done.Task;
     }
 

@@ -44,7 +44,7 @@ public sealed class KeyValueTransaction
 
     private KeyValueTransaction Add(TransactionStep step)
     {
-        Steps.Add(step);
+        Steps.Add(step with { Key = step.Key.ToArray(), Value = step.Value.ToArray() });      // the caller may reuse its buffers
         return this;
     }
 }

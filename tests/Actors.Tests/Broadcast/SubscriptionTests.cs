@@ -1,0 +1,129 @@
+using System.Text;
+using Actors.Broadcast;
+using static Actors.Tests.SimulationTests.TestActors;
+
+namespace Actors.Tests.BroadcastTests;
+
+/// <summary>What an application gets from <see cref="IBroadcastGroup.SubscribeAsync"/>.</summary>
+public sealed class SubscriptionTests
+{
+    private static readonly BroadcastSpec ByLog =
+        new(Reliability.UniformReliable, Ordering.Total, FaultModel.CrashRecovery, orderedBy: Orderer.Log);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_subscriber_that_starts_before_the_kept_deliveries_gets_the_gap_and_then_the_rest(bool isLogged)
+    {
+        using var story = new BroadcastStory(isLogged ? ByLog : new BroadcastSpec(), nodes: 1, group => group with { DeliveredKept = 2 });
+        Send(story, 5);
+
+        var items = Take(story, Subscribe(story, BroadcastCursor.Start), 3);
+
+        Assert.Equal(["missed 3", "n1.4", "n1.5"], items.Select(Line));
+        Assert.Equal([3, 4, 5], items.Select(item => item.Cursor.Position));
+    }
+
+    [Theory, Gate]
+    [InlineData(12_000, 0)]
+    [InlineData(21_000, 1_000)]
+    public void A_subscriber_that_pauses_gets_each_message_or_its_gap_and_continues(int sent, int missed)
+    {
+        using var story = new BroadcastStory(new BroadcastSpec(), nodes: 1);
+        var subscription = Subscribe(story, BroadcastCursor.Start);
+        Send(story, 1);
+        Take(story, subscription, 1);
+
+        Send(story, sent);
+        var items = Take(story, subscription, sent - missed + Math.Sign(missed));
+
+        Assert.Equal(missed, items.Sum(item => item.Missed));
+        Assert.Equal(1 + sent, items[^1].Position);
+        Assert.All(items.Zip(items.Skip(1)), pair =>
+            Assert.Equal(Math.Max(pair.Second.Missed, 1), pair.Second.Position - pair.First.Position));
+    }
+
+    [Fact]
+    public void A_cursor_resumes_without_a_gap_in_its_own_run_and_so_does_its_plain_position()
+    {
+        using var story = new BroadcastStory(new BroadcastSpec(), nodes: 1);
+        Send(story, 3);
+        var cursor = Take(story, Subscribe(story, BroadcastCursor.Start), 2)[^1].Cursor;
+
+        Assert.Equal(["n1.3"], Take(story, Subscribe(story, BroadcastCursor.Parse($"{cursor}")), 1).Select(Line));
+        Assert.Equal(["n1.3"], Take(story, Subscribe(story, BroadcastCursor.Parse("2")), 1).Select(Line));
+    }
+
+    [Theory]
+    [InlineData(false, "missed 1, n1.3, n1.4, n1.5")]
+    [InlineData(true, "n1.3, n1.4, n1.5")]
+    public void A_cursor_from_before_a_restart_skips_no_message_of_the_new_run(bool isLogged, string expected)
+    {
+        using var story = new BroadcastStory(isLogged ? ByLog : new BroadcastSpec(), nodes: 1);
+        Send(story, 2);
+        var cursor = Take(story, Subscribe(story, BroadcastCursor.Start), 2)[^1].Cursor;
+        story.Simulation.Node(N(1)).Crash();
+        story.Simulation.Node(N(1)).Restart();
+        story.Run(3);
+        Send(story, 3);
+
+        var lines = expected.Split(", ");
+        Assert.Equal(lines, Take(story, Subscribe(story, cursor), lines.Length).Select(Line));
+    }
+
+    [Fact]
+    public void A_subscription_continues_with_a_gap_when_its_participant_restarts()
+    {
+        using var story = new BroadcastStory(new BroadcastSpec());
+        story.Group.Checker.MayMiss = true;     // the new participant lacks the message of the old one
+        var subscription = Subscribe(story, BroadcastCursor.Start);
+        Send(story, 1);
+        var before = Take(story, subscription, 1)[0];
+        var later = before.Id.Origin with { Incarnation = before.Id.Origin.Incarnation + 1 };
+        var peer = story.Group.MembersAt(N(1)).Members[1];
+
+        story.Inject(1, new Digest(story.Group.Settings.Id, peer, Asks: false, [new Extent(later, 0, 0)]));
+        var gap = Take(story, subscription, 1)[0];
+
+        Assert.Equal("missed 1", Line(gap));
+        Assert.NotEqual(before.Cursor.Run, gap.Cursor.Run);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("-1")]
+    [InlineData("1-")]
+    [InlineData("1-2-3")]
+    [InlineData("n1-2")]
+    [InlineData("99999999999999999999")]
+    public void A_text_that_is_no_cursor_is_refused(string text) => Assert.Throws<FormatException>(() => BroadcastCursor.Parse(text));
+
+    private static IAsyncEnumerator<Delivered> Subscribe(BroadcastStory story, BroadcastCursor after) =>
+        story.Group.GroupAt(N(1)).SubscribeAsync(after).GetAsyncEnumerator();
+
+    private static void Send(BroadcastStory story, int count)
+    {
+        foreach (var batch in Enumerable.Range(0, count).Chunk(1_000))
+        {
+            Array.ForEach(batch, _ => story.Broadcast(1));
+            story.Run(1);
+        }
+    }
+
+    private static List<Delivered> Take(BroadcastStory story, IAsyncEnumerator<Delivered> subscription, int count)
+    {
+        List<Delivered> items = [];
+        while (items.Count < count)
+        {
+            var next = subscription.MoveNextAsync().AsTask();
+            if (!next.IsCompleted)
+                story.Run(1);
+            Assert.True(next is { IsCompletedSuccessfully: true, Result: true }, $"item {items.Count + 1} has not come: {next.Exception}");
+            items.Add(subscription.Current);
+        }
+
+        return items;
+    }
+
+    private static string Line(Delivered item) => item.Missed > 0 ? $"missed {item.Missed}" : Encoding.UTF8.GetString(item.Payload.Span);
+}

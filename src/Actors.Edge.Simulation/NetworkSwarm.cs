@@ -92,6 +92,7 @@ public sealed class NetworkSwarm
             var hosts = End(edges);
             if (_site.Pool.IsUsed)
                 CheckPool(edges[_settings.Edges[0].Name]);
+            _site.Photos.Check(edges, hosts, Await);
             if (_site.Routes.IsUsed)
                 _site.Routes.Check(edges, hosts, Await, () => _history.Last);
         }

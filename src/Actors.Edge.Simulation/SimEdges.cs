@@ -56,6 +56,9 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
     /// <summary>How much later some edges answer at the addresses that DNS names.</summary>
     public Dictionary<string, TimeSpan> PublicDelays { get; } = [];
 
+    /// <summary>The offers and notices that owners send their deputies do not arrive.</summary>
+    public bool LosesNotices { get; set; }
+
     public SimHost this[string name] => _hosts[name];
 
     public IEnumerable<SimHost> Hosts => _hosts.Values;

@@ -63,6 +63,8 @@ internal sealed class SimLinks(SimProcess process, SimEdges edges) : IEdgeLinks
     public Task<HttpResponseMessage> SendAsync(EdgeAddress edge, Func<string, HttpRequestMessage> request, CancellationToken cancellation)
     {
         var sent = request($"http://{edge.Name}");
+        if (edges.LosesNotices && sent.Headers.GetValues(PeerRequest.Header).First().Split(' ')[0] == nameof(Role.Deputy))
+            return Task.FromException<HttpResponseMessage>(new HttpRequestException("the connection was reset"));
         return process.CallAsync(edge.Name, $"{sent.Method} {sent.RequestUri!.PathAndQuery}", AnswerAsync, cancellation);
 
         Task<HttpResponseMessage> AnswerAsync() => ServeAsync(sent, edges.OtherVersion ?? edges[edge.Name].Edge!.ServePeerAsync);

@@ -34,11 +34,13 @@ internal sealed class SwarmSite
         _maxAge = _random.Chance(0.8) ? 3_600 : 3;
         _failures = _random.Chance(0.7) ? 0 : _random.NextDouble();
         (Pool, Routes) = (new SwarmPool(simulation), new SwarmRoutes(simulation));
+        Photos = new SwarmPhotos(simulation);
         _hasSecondCopy = _random.Chance(0.3);
     }
 
     public SwarmPool Pool { get; }
     public SwarmRoutes Routes { get; }
+    public SwarmPhotos Photos { get; }
     public bool Asks { get; }
     public bool HasShield { get; }
 
@@ -58,7 +60,10 @@ internal sealed class SwarmSite
         ["second-copy"] = _hasSecondCopy ? "on" : null,
         ["when-cut-off"] = Asks ? "ask" : "serve",
         ["behaviors"] = new JsonArray(
-            [new JsonObject { ["path"] = "/private", ["signed-by"] = "readers" }, .. SwarmPool.Behaviors, .. SwarmRoutes.Behaviors]),
+        [
+            new JsonObject { ["path"] = "/private", ["signed-by"] = "readers" },
+            .. SwarmPool.Behaviors, .. SwarmRoutes.Behaviors, SwarmPhotos.Behavior,
+        ]),
     };
 
     public static bool IsNamedBy(string target, string path) => target == path || target == $"tag:{path[^1]}" || (target[^1] == '*' && path.StartsWith(target[..^1], StringComparison.Ordinal));
@@ -71,6 +76,8 @@ internal sealed class SwarmSite
             return await Pool.AnswerAsync(from, request.RequestUri!, cancellation);
         if (SwarmRoutes.Has(request.RequestUri!))
             return await Routes.AnswerAsync(from, request, cancellation);
+        if (SwarmPhotos.Has(request.RequestUri!))
+            return Photos.Answer(request);
         var (isFirst, path) = (request.RequestUri!.Host == "first", request.RequestUri.AbsolutePath);
         if (isFirst && path != "/cold" && _random.Chance(_failures))
             throw new HttpRequestException("the origin refuses the connection");

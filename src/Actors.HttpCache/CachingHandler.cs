@@ -268,7 +268,11 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
         context.Response.OnStarting(async () =>
         {
             foreach (var outdated in Invalidation.By(context.Request.Method, key, context.Response.StatusCode, context.Response.Headers))
+            {
                 fetches.Invalidate(outdated);
+                origin.ReportOutdated(outdated);
+            }
+
             await store.SyncAsync();
             if (context.Response.StatusCode != StatusCodes.Status101SwitchingProtocols)
                 context.Response.Headers.Append("Cache-Status", new CacheStatus(reason) { Key = Shown(key) }.ToString());

@@ -65,6 +65,30 @@ public sealed class SecondCopyTests
         Assert.Equal(Targets.Length + 1, network.Asked.Count);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_deleted_object_stays_deleted_after_its_404_has_expired_and_after_the_loss_of_its_owner(bool losesNotices)
+    {
+        using var network = new TestNetwork("second-copy = on, obey-reloads = on", layout: SimEdges.In("eu", "eu"));
+        var edges = network["e1"].Node.Edges.All;
+        var id = network.Distribution.Id;
+        var owned = Targets.Where(target => Fetching.Owners.InOrder(edges, id + target).First().Name == "e1").Take(5).ToList();
+        Assert.All(owned, target => Assert.Equal("old", network.Get("e1", target)));
+        network.Wait(1);
+        network.LosesNotices = losesNotices;
+        network.Origin = (_, answer) => answer.StatusCode = System.Net.HttpStatusCode.NotFound;
+        Assert.All(owned, target => Assert.Equal("404", network.Get("e1", target, "Cache-Control: no-cache")));
+
+        network.Wait(15);
+        Assert.All(owned, target => Assert.Equal("404", network.Get("e1", target)));
+
+        network.LosesNotices = false;
+        network.Wait(2);
+        network.Node("e1").Crash();
+        Assert.All(owned, target => Assert.Equal("404", network.Get("e2", target)));
+    }
+
     private static List<string> GetAll(TestNetwork network, string edge)
     {
         network.Asked.Clear();

@@ -57,6 +57,9 @@ internal sealed class TestNetwork : IDisposable
 
     public RequestDelegate? OtherVersion { get => _edges.OtherVersion; set => _edges.OtherVersion = value; }
 
+    /// <inheritdoc cref="SimEdges.LosesNotices"/>
+    public bool LosesNotices { get => _edges.LosesNotices; set => _edges.LosesNotices = value; }
+
     /// <inheritdoc cref="SimEdges.PublicDelays"/>
     public Dictionary<string, TimeSpan> PublicDelays => _edges.PublicDelays;
 

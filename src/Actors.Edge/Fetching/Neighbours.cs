@@ -7,6 +7,7 @@ using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Telemetry;
 using Actors.HttpCache.Values;
 using Actors.Regions;
+using Microsoft.AspNetCore.Http;
 
 namespace Actors.Edge.Fetching;
 
@@ -55,8 +56,16 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
     }
 
     /// <summary>Tells an edge to take a second copy, and waits until it has one or has given up.</summary>
-    public async Task OfferAsync(OutgoingRequest request, Visit visit, WatchedEdge deputy, CancellationToken cancellation) =>
-        (await AskAsync(request, visit, new Hop(deputy, Role.Deputy), null, cancellation))?.Dispose();
+    /// <returns>False if the edge may still have an older version.</returns>
+    public async Task<bool> OfferAsync(OutgoingRequest request, Visit visit, WatchedEdge deputy, CancellationToken cancellation)
+    {
+        using var response = await AskAsync(request, visit, new Hop(deputy, Role.Deputy), control: null, cancellation);
+        return response is { IsSuccessStatusCode: true };
+    }
+
+    /// <summary>Tells an edge to remove its copies of an object. False unless it confirms that.</summary>
+    public Task<bool> RemoveCopyAsync(Visit visit, WatchedEdge edge, CancellationToken cancellation) =>
+        OfferAsync(new OutgoingRequest(HttpMethod.Delete, new HeaderDictionary()), visit, edge, cancellation);
 
     /// <summary>Lets an edge ask the origin. Nobody repeats the request, because it may have arrived.</summary>
     public async Task<HttpResponseMessage> RelayAsync(

@@ -27,6 +27,27 @@ internal sealed class Owners(NetworkNode node, Detours detours)
             ? deputy
             : null;
 
+    /// <summary>The deputy, and the edges before it that take no work at the moment. Empty unless this edge is the owner.</summary>
+    public List<WatchedEdge> HoldersOf(Route route, string target)
+    {
+        List<WatchedEdge> holders = [];
+        var isOwner = false;
+        foreach (var edge in InOrder(node.Edges.All.Where(edge => edge.Address.Region == node.Settings.Region), route.Site.Id + target))
+        {
+            if (IsSelf(edge))
+            {
+                isOwner = !edge.Address.IsLeaving;
+                continue;
+            }
+
+            holders.Add(edge);
+            if (edge.TakesWork)
+                break;
+        }
+
+        return isOwner ? holders : [];
+    }
+
     /// <param name="role">The role in which this edge was asked.</param>
     public IReadOnlyList<Hop> HopsFor(Route route, string target, Role role)
     {

@@ -15,7 +15,7 @@ internal enum Role
     /// <summary>Passes a request on to the origin, past its cache, for an edge whose own path is dead.</summary>
     Relay,
 
-    /// <summary>Takes the second copy of an object from its owner, and asks nobody else.</summary>
+    /// <summary>Takes the second copy of an object from its owner, and asks nobody else. <c>DELETE</c> removes it.</summary>
     Deputy,
 }
 
@@ -63,8 +63,13 @@ internal sealed record PeerRequest(Role Role, string Distribution, long Edition,
         + (WantsMark ? $" {LegacyAnswers.Mark}" : "") + (Viewer?.StickyOrigin is { } position ? $" {position}" : "")
         + (IsByProxy ? $" {ByProxy}" : "");
 
-    private static bool Allows(Role role, string method) =>
-        role is Role.Relay || (role is Role.Owner or Role.Shield or Role.Deputy && method is "GET" or "HEAD");
+    private static bool Allows(Role role, string method) => role switch
+    {
+        Role.Relay => true,
+        Role.Deputy => method is "GET" or "HEAD" or "DELETE",
+        Role.Owner or Role.Shield => method is "GET" or "HEAD",
+        _ => false,
+    };
 
     private static Viewer? ViewerOf(string[] words) => words is [("http" or "https") and var scheme, var host, var text, ..]
         ? new Viewer(scheme, host, IPAddress.TryParse(text, out var address) ? address : null)

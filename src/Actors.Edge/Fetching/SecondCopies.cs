@@ -1,7 +1,7 @@
 using Actors.Edge.Peers;
 using Actors.Edge.Serving;
 using Actors.HttpCache.Forwarding;
-using Actors.HttpCache.Values;
+using Actors.HttpCache.Storage;
 
 namespace Actors.Edge.Fetching;
 
@@ -12,32 +12,53 @@ internal sealed class SecondCopies(NetworkNode node, Owners owners, Neighbours n
     /// <summary>Beyond this, objects get no second copy, so that a slow deputy cannot fill the owner's memory.</summary>
     private const int MaxOpenOffers = 1_000;
 
+    private readonly RemovalNotices _notices = new(node, neighbours);
+
+    /// <summary>The objects of which this edge may have seen a newer answer than its deputy, or a removal.</summary>
+    private readonly KnownKeys _known = new();
     private int _open;
 
+    public Task RepeatNoticesAsync() => _notices.RepeatAsync();
+
     /// <summary>This edge has stored an object.</summary>
-    public void Offer(Visit visit, VaryKey vary)
+    public void Offer(Visit visit, StoredResponse copy)
     {
-        if (DeputyFor(visit) is not { } deputy || Volatile.Read(ref _open) >= MaxOpenOffers)
-            return;
-        var request = new OutgoingRequest(HttpMethod.Get, vary.ToHeaders());
-        request.Headers.CacheControl = "no-cache";      // the deputy may have an older version
-        Interlocked.Increment(ref _open);
-        node.Jobs.Start(nameof(Offer), async stop =>
+        foreach (var holder in HoldersOf(visit))
         {
-            try
-            {
-                await neighbours.OfferAsync(request, visit, deputy, stop);
-            }
-            finally
-            {
-                Interlocked.Decrement(ref _open);
-            }
-        });
+            if (holder.TakesWork && Volatile.Read(ref _open) < MaxOpenOffers)
+                Offer(visit, copy, holder);
+            else
+                _notices.Send(holder, visit);
+        }
+    }
+
+    /// <summary>From now on, this edge does not ask its deputy for the object.</summary>
+    public void PassBy(Visit visit)
+    {
+        if (visit.Route.Behavior.HasSecondCopy)
+            _known.Add(visit.Key);
+    }
+
+    /// <summary>The object has changed or is gone, and this edge has no copy to offer.</summary>
+    public void Withdraw(Visit visit)
+    {
+        PassBy(visit);
+        foreach (var holder in HoldersOf(visit))
+            _notices.Send(holder, visit);
     }
 
     /// <summary>An owner that is new, or has lost its copies, asks its deputy first. Null if that brings nothing.</summary>
-    public async Task<HttpResponseMessage?> FromDeputyAsync(OutgoingRequest request, Visit visit, CancellationToken cancellation) =>
-        request.Headers.CacheControl.Count == 0 ? await FromAsync(DeputyFor(visit), request, visit, cancellation) : null;
+    /// <remarks>It never asks for an object that it has fetched elsewhere since its start, so a lost notice brings nothing back.</remarks>
+    public async Task<HttpResponseMessage?> FromDeputyAsync(OutgoingRequest request, Visit visit, CancellationToken cancellation)
+    {
+        if (!visit.Route.Behavior.HasSecondCopy)
+            return null;
+        var mayAsk = request.Headers.CacheControl.Count == 0 && !_known.MayContain(visit.Key);
+        var copy = mayAsk ? await FromAsync(owners.DeputyFor(visit.Route, visit.Target), request, visit, cancellation) : null;
+        if (copy is null)
+            PassBy(visit);
+        return copy;
+    }
 
     /// <param name="edge">Null if there is none to ask.</param>
     public async Task<HttpResponseMessage?> FromAsync(
@@ -46,5 +67,26 @@ internal sealed class SecondCopies(NetworkNode node, Owners owners, Neighbours n
             ? Neighbours.Adopt(copy, request, visit, edge)
             : null;
 
-    private WatchedEdge? DeputyFor(Visit visit) => visit.Route.Behavior.HasSecondCopy ? owners.DeputyFor(visit.Route, visit.Target) : null;
+    private List<WatchedEdge> HoldersOf(Visit visit) =>
+        visit.Route.Behavior.HasSecondCopy ? owners.HoldersOf(visit.Route, visit.Target) : [];
+
+    private void Offer(Visit visit, StoredResponse copy, WatchedEdge deputy)
+    {
+        var request = new OutgoingRequest(HttpMethod.Get, copy.Vary.ToHeaders());
+        request.Headers.CacheControl = "no-cache";      // the deputy may have an older version
+        request.Headers.IfRange = copy.Headers["ETag"]; // names the version; an edge of an earlier release ignores it without a range
+        Interlocked.Increment(ref _open);
+        node.Jobs.Start(nameof(Offer), async stop =>
+        {
+            try
+            {
+                if (!await neighbours.OfferAsync(request, visit, deputy, stop))
+                    _notices.Send(deputy, visit);
+            }
+            finally
+            {
+                Interlocked.Decrement(ref _open);
+            }
+        });
+    }
 }

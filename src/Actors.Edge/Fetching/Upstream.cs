@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Actors.Edge.Following;
 using Actors.Edge.Serving;
 using Actors.HttpCache.Forwarding;
+using Actors.HttpCache.Storage;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 
@@ -39,6 +40,8 @@ internal sealed class Upstream
     public Origins Origins { get; }
 
     public Task RenewPortionsAsync() => Task.WhenAll(_follower.Sites.Budgeted.Select(origin => PortionOf(origin).RenewAsync()));
+
+    public Task RepeatNoticesAsync() => _copies.RepeatNoticesAsync();
 
     /// <param name="role">The role in which this edge was asked.</param>
     public Visit Visit(HttpRequest request, Arrival arrival, Route route, string target, Role role)
@@ -85,7 +88,11 @@ internal sealed class Upstream
         if (visit.Role is not Role.Deputy && _changed.TryRemove(visit.Key, out _))
             request.Headers.CacheControl = "no-cache";        // the owner and the shield then ask the origin
         if (!TrustsEdges(visit))
+        {
+            _copies.PassBy(visit);
             return null;
+        }
+
         if (visit.Role is Role.Deputy)
             return await _copies.FromAsync(visit.Hops is [var owner, ..] ? owner.Edge : null, request, visit, cancellation);
         if (await _copies.FromDeputyAsync(request, visit, cancellation) is { } second)
@@ -165,7 +172,16 @@ internal sealed class Upstream
         public override Task<HttpResponseMessage> SendAsync(OutgoingRequest request, CancellationToken cancellation) =>
             upstream.SendAsync(request, this, cancellation);
 
-        public override void ReportStored(VaryKey vary) => upstream._copies.Offer(this, vary);
+        public override void ReportStored(StoredResponse copy) => upstream._copies.Offer(this, copy);
+
+        /// <summary>A write also outdates the object that its <c>Location</c> names.</summary>
+        public override void ReportOutdated(CacheKey outdated)
+        {
+            if (role is Role.Deputy)
+                return;
+            var path = outdated.Url[Route.KeyPrefix!.Length..^outdated.HostPart.Length];
+            upstream._copies.Withdraw(outdated == Key ? this : new NetworkVisit(upstream, arrival, Route.Site.RouteOf(path), path, role));
+        }
 
         public override void Report(string method, Exception? error)
         {

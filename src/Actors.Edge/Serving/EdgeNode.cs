@@ -22,13 +22,17 @@ internal sealed class EdgeNode : IEdge
     private readonly Upstream _upstream;
     private readonly SiteServer _server;
     private readonly HttpCacheStatistics _statistics;
+    private readonly Fetches _fetches;
+    private readonly ResponseStore _store;
 
     /// <param name="services">Has the services of the HTTP cache.</param>
     /// <param name="random">Any thread may use it.</param>
     public EdgeNode(NetworkNode node, IEdgeDisk disk, IServiceProvider services, Random random)
     {
         (_node, _names, _statistics) = (node, new EdgeNames(node), Service<HttpCacheStatistics>());
-        Follower = new Follower(node, disk, Service<Fetches>(), Service<ResponseStore>());
+        _fetches = Service<Fetches>();
+        _store = Service<ResponseStore>();
+        Follower = new Follower(node, disk, _fetches, _store);
         Service<HttpCacheOptions>().Edge = new EdgeRules(Follower);
         _upstream = new Upstream(node, Follower, Service<Forwarder>(), random);
         _server = new SiteServer(this, node.Settings.Local, services);
@@ -56,6 +60,7 @@ internal sealed class EdgeNode : IEdge
         if (_node.Settings.LocationsFile is not null)
             _node.Repeat(_names.RenewLocationsAsync, pauses: 5);
         _node.Repeat(_upstream.RenewPortionsAsync);
+        _node.Repeat(_upstream.RepeatNoticesAsync);
         _node.Repeat(Traffic.ReportAsync, pauses: 10);
     }
 
@@ -88,6 +93,12 @@ internal sealed class EdgeNode : IEdge
     public async Task ServePeerAsync(HttpContext context)
     {
         var asked = PeerRequest.Take(context.Request);
+        if (asked is { Role: Role.Deputy } && HttpMethods.IsDelete(context.Request.Method))
+        {
+            await RemoveSecondCopyAsync(context, asked);
+            return;
+        }
+
         var isInStep = asked is not null && await Follower.ReachAsync(asked.Fence);
         var trustedFrom = Follower.TrustedFrom;
         if (isInStep && Follower.Sites.Find(asked!.Distribution) is { } site && site.Edition.Revision == asked.Edition)
@@ -146,11 +157,33 @@ internal sealed class EdgeNode : IEdge
     }
 
     /// <summary>Reads the whole object and sends it nowhere, because the cache gives up a large fetch that nobody reads.</summary>
-    private Task TakeSecondCopyAsync(HttpRequest offer, Visit visit)
+    private async Task TakeSecondCopyAsync(HttpRequest offer, Visit visit)
     {
+        // Another version goes first, because the fetch may fail.
+        var held = _store.Find(visit.Key, offer.Headers) ?? await _store.LoadAsync(visit.Key, offer.Headers);
+        var offered = offer.Headers.IfRange.ToString();
+        var isSameVersion = offered.Length > 0 && held?.Headers["ETag"].ToString() == offered;
+        if (held is not null && !isSameVersion)
+            await RemoveAsync(visit.Key);
         var reader = new DefaultHttpContext { Request = { Method = HttpMethods.Get } };
         foreach (var (name, lines) in offer.Headers)
             reader.Request.Headers[name] = lines;
-        return _server.AnswerAsync(reader, visit);
+        await _server.AnswerAsync(reader, visit);
+    }
+
+    /// <summary>A removal does no harm at any revision, and a repeated notice may be older than the settings.</summary>
+    private async Task RemoveSecondCopyAsync(HttpContext context, PeerRequest asked)
+    {
+        context.Response.Headers[PeerRequest.Header] = LegacyAnswers.Mark;
+        if (Follower.Sites.Find(asked.Distribution) is not { } site)
+            return;
+        var target = UrlText.Of(context.Request);
+        await RemoveAsync(Serving.Visit.KeyOf(site.RouteOf(target), target, asked.ViewerAt(site)));
+    }
+
+    private async Task RemoveAsync(CacheKey key)
+    {
+        if (_fetches.Invalidate(key))
+            await _store.SyncAsync();
     }
 }

@@ -64,6 +64,6 @@ internal class Visit(Forwarder forwarder, Origins origins, Route route, string t
     public override void Report(string method, Exception? error) =>
         origins.Warn($"{method} {Viewer.Site}{Key.Path}", error?.GetBaseException().Message ?? "no answer in time");
 
-    private static CacheKey KeyOf(Route route, string target, Viewer viewer) =>
+    public static CacheKey KeyOf(Route route, string target, Viewer viewer) =>
         new(route.KeyPrefix is { } prefix ? string.Concat(prefix, target, CacheKey.HostMark, viewer.Host) : viewer.Site + target);
 }

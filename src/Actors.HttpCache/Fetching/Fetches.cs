@@ -177,6 +177,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
 
         async Task RunAsync()
         {
+            var isReported = false;
             try
             {
                 await send();
@@ -194,8 +195,10 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
                 fetch.Body.Complete();
                 if (!fetch.IsStored || !answer.Body.IsComplete)
                     return;
-                if (part is null && !answer.Freshness.AlwaysValidate && answer.Freshness.LeftAt(options.Clock.Now) > TimeSpan.Zero)
-                    origin.ReportStored(answer.Vary);
+                var isFresh = !answer.Freshness.AlwaysValidate && answer.Freshness.LeftAt(options.Clock.Now) > TimeSpan.Zero;
+                isReported = part is null && isFresh && answer.Status == StatusCodes.Status200OK;
+                if (isReported)
+                    origin.ReportStored(answer);
                 await store.SaveAsync(fetch.Key, answer, () => !fetch.IsOutdated);
             }
 #pragma warning disable CA1031 // Whatever goes wrong is the answer of each client that waits.
@@ -209,6 +212,8 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
             finally
             {
                 Forget(fetch);
+                if (part is null && !isReported && OutdatesCopies(fetch))
+                    origin.ReportOutdated(fetch.Key);
                 response.Dispose();
                 await response.RunCompletedAsync();
             }
@@ -319,6 +324,13 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
             freshness = freshness with { Lifetime = stored.Freshness.Lifetime };
         return freshness.MayBeShared && Storability.Allows(request.RequestHeaders, Ok, headers, freshness);
     }
+
+    private static bool OutdatesCopies(Fetch fetch) => fetch.OriginStatus switch
+    {
+        null => false,
+        StatusCodes.Status304NotModified when fetch.IsStored => false,
+        { } status => !IsFailure(status) && !fetch.IsPersonal,
+    };
 
     /// <summary>The status tells of the origin's condition, and not of the object.</summary>
     private static bool IsFailure(int status) => status is 408 or 429 or >= 500;

@@ -1,3 +1,4 @@
+using Actors.HttpCache.Storage;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 
@@ -25,8 +26,13 @@ internal interface IFetcher
     {
     }
 
-    /// <summary>A fetch of this request has left a whole and fresh copy.</summary>
-    void ReportStored(VaryKey vary)
+    /// <summary>A fetch of this request has left a whole and fresh copy of an object.</summary>
+    void ReportStored(StoredResponse copy)
+    {
+    }
+
+    /// <summary>A change or a newer answer has outdated the copies of a key, and <see cref="ReportStored"/> does not follow.</summary>
+    void ReportOutdated(CacheKey outdated)
     {
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Actors.HttpCache.Fetching;
+using Actors.HttpCache.Storage;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -38,7 +39,11 @@ internal abstract class ServerFetcher(Forwarder forwarder, CacheKey key) : IFetc
     {
     }
 
-    public virtual void ReportStored(VaryKey vary)
+    public virtual void ReportStored(StoredResponse copy)
+    {
+    }
+
+    public virtual void ReportOutdated(CacheKey outdated)
     {
     }
 

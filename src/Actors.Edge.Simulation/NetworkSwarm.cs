@@ -73,6 +73,7 @@ public sealed class NetworkSwarm
         {
             Started = host => host.Process.Begin(() => host.Edge is null ? OperateAsync(host) : ViewAsync(host)),
             Deaf = _isRemote ? Remote : null,
+            CanConnect = _site.Routes.CanConnect,
         };
         var members = _random.Chance(_settings.IsOpen ? 0.5 : 0.75) ? 1 : 3;
         edges.Start(members, _history.Watched);

@@ -6,6 +6,7 @@ using Actors.Edge.Following;
 using Actors.Edge.Peers;
 using Actors.Edge.Serving;
 using Actors.Edge.Settings;
+using Actors.Hosting;
 using Actors.HttpCache;
 using Actors.Membership;
 using Actors.Replication;
@@ -55,6 +56,9 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
 
     /// <summary>How much later some edges answer at the addresses that DNS names.</summary>
     public Dictionary<string, TimeSpan> PublicDelays { get; } = [];
+
+    /// <summary>Whether a node gets a new connection to an address.</summary>
+    public Func<SimProcess, NodeAddress, bool> CanConnect { get; set; } = (_, _) => true;
 
     /// <summary>The offers and notices that owners send their deputies do not arrive.</summary>
     public bool LosesNotices { get; set; }

@@ -60,6 +60,8 @@ internal sealed class SimLinks(SimProcess process, SimEdges edges) : IEdgeLinks
         }
     }
 
+    public Task<bool> CanConnectAsync(NodeAddress address, TimeSpan timeout) => Task.FromResult(edges.CanConnect(process, address));
+
     public Task<HttpResponseMessage> SendAsync(EdgeAddress edge, Func<string, HttpRequestMessage> request, CancellationToken cancellation)
     {
         var sent = request($"http://{edge.Name}");

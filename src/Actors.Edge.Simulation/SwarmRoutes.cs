@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Actors.Edge.Peers;
+using Actors.Hosting;
 using Actors.TestKit;
 
 namespace Actors.Edge.Simulation;
@@ -34,6 +35,8 @@ internal sealed class SwarmRoutes
     public static bool Has(Uri url) => url.Host == Origin;
 
     public void Add(SimHost edge) => _regions[edge.Process] = edge.Node.Settings.Region;
+
+    public bool CanConnect(SimProcess from, NodeAddress to) => to.Host != Origin || _regions[from] != _cutRegion;
 
     public async Task<HttpResponseMessage> AnswerAsync(SimProcess from, HttpRequestMessage request, CancellationToken cancellation)
     {

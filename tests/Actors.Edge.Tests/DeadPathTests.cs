@@ -49,6 +49,23 @@ public sealed class DeadPathTests
             + string.Join(", ", asked.Request.Headers.NonValidated.Select(header => $"{header.Key}: {header.Value}").Order());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Closed_long_polls_and_slow_pages_start_no_detour(bool viewerLeaves)
+    {
+        using var network = new TestNetwork("methods = all, cache = off, origin-timeout = 10 s");
+        network.LatencyMs = asked => asked.Target == "/slow" ? 60_000 : 20;
+        network.Patience = viewerLeaves ? TimeSpan.FromSeconds(6) : null;
+        network.GetAtOnce(["e4", "e4", "e4"], "/slow");
+        network.Wait(2);
+
+        Assert.True(network.Send("e4", "POST", "/order").IsSuccessStatusCode);
+
+        Assert.Equal("e4", network.Asked[^1].Edge);
+        Assert.Empty(network.StatusOf("e4").Warnings);
+    }
+
     [Fact]
     public void A_write_that_may_have_arrived_is_not_sent_again()
     {
@@ -154,6 +171,7 @@ public sealed class DeadPathTests
 
     private static void Break(TestNetwork network, string[] edges, bool isSilent)
     {
+        network.CanConnect = (from, _) => !edges.Contains(from.Context.Id.Value);
         network.LatencyMs = asked => edges.Contains(asked.Edge) ? 60_000 : 20;
         network.Origin = (asked, _) =>
         {

@@ -4,6 +4,7 @@ using Actors.Edge.Fetching;
 using Actors.Edge.Peers;
 using Actors.Edge.Settings;
 using Actors.Edge.Simulation;
+using Actors.Hosting;
 using Actors.TestKit;
 using Microsoft.AspNetCore.Http;
 
@@ -56,6 +57,9 @@ internal sealed class TestNetwork : IDisposable
     public TimeSpan? Patience { get; set; }
 
     public RequestDelegate? OtherVersion { get => _edges.OtherVersion; set => _edges.OtherVersion = value; }
+
+    /// <inheritdoc cref="SimEdges.CanConnect"/>
+    public Func<SimProcess, NodeAddress, bool> CanConnect { get => _edges.CanConnect; set => _edges.CanConnect = value; }
 
     /// <inheritdoc cref="SimEdges.LosesNotices"/>
     public bool LosesNotices { get => _edges.LosesNotices; set => _edges.LosesNotices = value; }

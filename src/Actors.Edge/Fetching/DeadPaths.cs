@@ -5,7 +5,7 @@ namespace Actors.Edge.Fetching;
 /// <summary>The origins from which this edge gets no answer at all. Any thread may use it.</summary>
 internal sealed class DeadPaths
 {
-    /// <summary>A single miss may be a slow page.</summary>
+    /// <summary>A single miss may be a lost packet.</summary>
     private const int MissesInRow = 2;
 
     private readonly ConcurrentDictionary<string, (int Misses, TimeSpan At, TimeSpan Pause)> _silent = [];

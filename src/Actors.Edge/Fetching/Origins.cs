@@ -29,6 +29,9 @@ internal sealed class Origins(
     private readonly Buckets _buckets = new(settings.Buckets);
     private readonly WarningLimit _warnings = new(TimeSpan.FromSeconds(5), time);
 
+    /// <summary>Null in a single edge, which has no detours.</summary>
+    public PathChecks? PathChecks { get; init; }
+
     private TimeSpan Now => time.GetElapsedTime(0);
 
     /// <summary>The fastest recent answer of each origin, in milliseconds. Slower answers show the origin's work rather than the path.</summary>
@@ -148,11 +151,13 @@ internal sealed class Origins(
         // An upload takes its time.
         using var limit = new CancellationTokenSource(request.Content is null ? behavior.OriginTimeout : Timeout.InfiniteTimeSpan, time);
         using var link = cancellation.UnsafeRegister(static limit => ((CancellationTokenSource)limit!).Cancel(), limit);
+        Uri? server = null;
         try
         {
             var message = isBucket
                 ? await _buckets.SignAsync(request, origin, visit.OriginPath, limit.Token)
                 : For(origin, request, visit);
+            server = message.RequestUri;
             _dead.Tried(origin, began);
             var response = await send(message, origin, limit.Token);
             _dead.Answered(origin);
@@ -174,12 +179,22 @@ internal sealed class Origins(
         catch (Exception e)
         {
             Failed(limit.IsCancellationRequested ? $"no answer within {(Now - began).TotalSeconds:0.#} s" : e.GetBaseException().Message);
-            var isSilent = limit.IsCancellationRequested || Blame.IsUnreached(e) || (request.MayRepeat && Blame.IsCut(e));
-            if (isSilent && e.GetBaseException() is not BudgetSpentException)
-                Missed(origin, limit.IsCancellationRequested ? Memory : ConnectPause);
+            if (e.GetBaseException() is not BudgetSpentException)
+                JudgePath(e);
             if (limit.IsCancellationRequested && !cancellation.IsCancellationRequested)
                 throw new OriginTimeoutException();
             throw;
+        }
+
+        // A slow page, a long poll and a reset by the origin look like a dead path. A new connection tells them apart.
+        void JudgePath(Exception error)
+        {
+            var pause = limit.IsCancellationRequested ? Memory : ConnectPause;
+            var isSilent = limit.IsCancellationRequested || (request.MayRepeat && Blame.IsCut(error));
+            if (Blame.IsUnreached(error))
+                Missed(origin, pause);
+            else if (isSilent && server is not null)
+                CheckPath(origin, server, pause);
         }
 
         void Cancelled()
@@ -207,6 +222,14 @@ internal sealed class Origins(
         visit.Route.Behavior.OriginHeaders.Apply(message);
         return message;
     }
+
+    private void CheckPath(string origin, Uri server, TimeSpan pause) => PathChecks?.Start(server, works =>
+    {
+        if (works)
+            _dead.Answered(origin);
+        else
+            Missed(origin, pause);
+    });
 
     /// <summary>Other regions take their detours by the latencies of this edge, so it reports none for a dead path.</summary>
     private void Missed(string origin, TimeSpan pause)

@@ -30,7 +30,10 @@ internal sealed class Upstream
     public Upstream(NetworkNode node, Follower follower, Forwarder forwarder, Random random)
     {
         (_node, _follower, _forwarder, _random) = (node, follower, forwarder, random);
-        Origins = new Origins(SendToOriginAsync, node.Settings.Local, node.Settings.LoopMark, node.Time, random, node.Log);
+        Origins = new Origins(SendToOriginAsync, node.Settings.Local, node.Settings.LoopMark, node.Time, random, node.Log)
+        {
+            PathChecks = new PathChecks(node),
+        };
         _neighbours = new Neighbours(node, follower, random);
         _detours = new Detours(node, follower, Origins, _neighbours);
         _owners = new Owners(node, _detours);

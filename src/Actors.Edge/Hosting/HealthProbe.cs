@@ -15,6 +15,22 @@ internal sealed class HealthProbe : IDisposable
 
     public static bool IsProbe(HttpRequest request) => request.Path.Value == SiteServer.HealthPath && request.Headers.UserAgent == Agent;
 
+    /// <inheritdoc cref="Peers.IEdgeLinks.CanConnectAsync"/>
+    public static async Task<bool> CanConnectAsync(NodeAddress address, TimeSpan timeout)
+    {
+        using var limit = new CancellationTokenSource(timeout);
+        try
+        {
+            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            await socket.ConnectAsync(address.Host, address.Port, limit.Token);
+            return true;
+        }
+        catch (Exception e) when (e is OperationCanceledException or SocketException)
+        {
+            return false;
+        }
+    }
+
     public async Task<bool> IsHealthyAsync(NodeAddress address, TimeSpan timeout)
     {
         using var limit = new CancellationTokenSource(timeout);

@@ -51,6 +51,8 @@ internal sealed class HttpLinks : IEdgeLinks, IDisposable
 
     public Task<bool> ProbeAsync(EdgeAddress edge, NodeAddress address, TimeSpan timeout) => _probe.IsHealthyAsync(address, timeout);
 
+    public Task<bool> CanConnectAsync(NodeAddress address, TimeSpan timeout) => HealthProbe.CanConnectAsync(address, timeout);
+
     public Task<PathSummary[]?> LogAsync(EdgeAddress edge, TimeSpan timeout) => AskAsync<PathSummary[]>(edge, "/log", timeout);
 
     /// <summary>Trials on one machine cut and delay these requests as they do the other messages between nodes.</summary>

@@ -20,6 +20,9 @@ internal interface IEdgeLinks
     /// <summary>Asks for the edge's health at an address for viewers, on a new connection. False without a 200.</summary>
     Task<bool> ProbeAsync(EdgeAddress edge, NodeAddress address, TimeSpan timeout);
 
+    /// <summary>Opens a new TCP connection, and closes it at once.</summary>
+    Task<bool> CanConnectAsync(NodeAddress address, TimeSpan timeout);
+
     /// <summary>Calls <see cref="Serving.EdgeNode.ServePeerAsync"/>.</summary>
     /// <param name="request">Makes the request for a server such as <c>http://127.0.0.1:8191</c>.</param>
     Task<HttpResponseMessage> SendAsync(EdgeAddress edge, Func<string, HttpRequestMessage> request, CancellationToken cancellation);

@@ -27,6 +27,21 @@ public sealed class EdgeChoiceTests
     }
 
     [Fact]
+    public void A_node_has_forgotten_the_edges_when_they_vanish_without_leaving_and_no_other_one_has_settings()
+    {
+        using var network = new TestNetwork();
+        network.Wait(2);
+        var known = NetworkStatus.Of(network["c1"].Node);
+        var empty = known with { Edges = [] };
+        var leaving = known with { Edges = [known.Edges[0] with { State = NetworkStatus.Leaving }] };
+
+        Assert.True(empty.HasForgottenEdgesOf(known));
+        Assert.True((known with { Edges = [known.Edges[0] with { Revision = 0 }] }).HasForgottenEdgesOf(known));
+        Assert.False((known with { Edges = [known.Edges[0]] }).HasForgottenEdgesOf(known));
+        Assert.False(empty.HasForgottenEdgesOf(leaving));
+    }
+
+    [Fact]
     public void An_address_that_no_probe_has_reached_only_warns()
     {
         using var network = new TestNetwork();

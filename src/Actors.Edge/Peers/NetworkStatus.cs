@@ -54,6 +54,14 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
     /// <summary>The asked node probes the published addresses.</summary>
     public bool HasProbes { get; init; }
 
+    /// <summary>Edges are missing that were not leaving, and no other edge has settings. So it is after the loss of a disk.</summary>
+    public bool HasForgottenEdgesOf(NetworkStatus earlier)
+    {
+        var hasWorkingEdge = Edges.Any(edge => edge is { IsForViewers: true, Revision: > 0 });
+        var missing = earlier.Edges.Where(edge => edge.IsForViewers).ExceptBy(Edges.Select(edge => edge.Name), edge => edge.Name);
+        return Domain == earlier.Domain && !hasWorkingEdge && missing.Any();
+    }
+
     public static NetworkStatus Of(NetworkNode node)
     {
         var reports = node.Edges.Live.Select(edge => edge.Report!).ToList();

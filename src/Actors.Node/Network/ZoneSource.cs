@@ -25,6 +25,7 @@ internal sealed class ZoneSource(NodeClient given, string file, Action<string> w
     private string _saved = "";
     private Task<Dictionary<string, string>?>? _lesson;
     private long _round;
+    private bool _keepsForgottenEdges;
 
     /// <summary>The token goes to no node without TLS if the given ones have it. Loopback counts only on the nodes' machine.</summary>
     private IEnumerable<Uri> Nodes => given.Nodes.Union(
@@ -41,7 +42,10 @@ internal sealed class ZoneSource(NodeClient given, string file, Action<string> w
         try
         {
             var status = await ReadAsync(given);
-            (_known, _followed) = (new Stored(status, stored?.Status.Domain == status.Domain ? stored.Nodes : []), given.Preferred);
+            _followed = given.Preferred;
+            _known = stored is not null && status.HasForgottenEdgesOf(stored.Status)
+                ? stored
+                : new Stored(status, stored?.Status.Domain == status.Domain ? stored.Nodes : []);
         }
         catch (CommandException e) when (stored is not null && e.ExitCode == ExitCode.Unavailable)
         {
@@ -66,9 +70,16 @@ internal sealed class ZoneSource(NodeClient given, string file, Action<string> w
             if (_followed is not null)
                 warn("no node answers, so the answers name those of the last known edges that answer a probe");
             (_followed, _round) = (null, 0);
-            return _known.Status with { Edges = await Task.WhenAll(_known.Status.Edges.Select(ProbeAsync)) };
+            return await ProbeKnownAsync();
         }
 
+        if (await InPlaceOfAsync(view) is { } kept)
+        {
+            _followed = view.Node;
+            return kept;
+        }
+
+        _keepsForgottenEdges = false;
         (_known, _followed) = (_known with { Status = view.Status }, view.Node);
         if (_round++ % RoundsBetweenLessons == 0)
             _lesson ??= LearnAsync(view.Node);
@@ -127,6 +138,25 @@ internal sealed class ZoneSource(NodeClient given, string file, Action<string> w
             return null;
         }
     }
+
+    /// <summary>The zone to answer from while a node has forgotten the edges. Null if its view replaces the known zone.</summary>
+    private async Task<NetworkStatus?> InPlaceOfAsync(View view)
+    {
+        if (!view.Status.HasForgottenEdgesOf(_known.Status))
+            return null;
+        var probed = await ProbeKnownAsync();
+
+        // The edges may only be restarting, so an empty zone never replaces the file.
+        if (!probed.Edges.Any(edge => edge.State == NetworkStatus.Serving))
+            return view.Status.Edges.Count == 0 ? view.Status : null;
+        if (!_keepsForgottenEdges)
+            warn($"{view.Node} no longer knows the edges, so the answers name the last known ones while they answer: check its disk");
+        _keepsForgottenEdges = true;
+        return probed;
+    }
+
+    private async Task<NetworkStatus> ProbeKnownAsync() =>
+        _known.Status with { Edges = await Task.WhenAll(_known.Status.Edges.Select(ProbeAsync)) };
 
     private async Task<EdgeStatus> ProbeAsync(EdgeStatus edge)
     {

@@ -41,6 +41,28 @@ public sealed class EdgeChoiceTests
         Assert.False(empty.HasForgottenEdgesOf(leaving));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_closed_HTTPS_port_takes_an_edge_out(bool wasOpen)
+    {
+        var edges = TestNetwork.Settings.Edges.Select(edge => edge with { Tls = new(edge.Name, 443) });
+        var layout = TestNetwork.Settings with { Edges = [.. edges] };
+        using var network = new TestNetwork(layout: layout) { CanConnect = (_, to) => to is not { Host: "e4", Port: 443 } };
+        if (!wasOpen)
+        {
+            network.Node("c1").Crash();
+            network.Node("c1").Restart();
+        }
+
+        network.Wait(20);
+        Assert.Equal((NetworkStatus.Unreachable, "e5"), (network.StatusOf("e4").State, Named(network, "us")));
+
+        network.CanConnect = (_, _) => true;
+        network.Wait(10);
+        Assert.Equal("e4 e5", Named(network, "us"));
+    }
+
     [Fact]
     public void An_address_that_no_probe_has_reached_only_warns()
     {

@@ -21,6 +21,10 @@ internal sealed record AddressProbes(NodeAddress Address)
     /// <summary>Null until there are enough probes.</summary>
     public TimeSpan? Fastest => Times.Length == Kept ? Times.Min() : null;
 
+    /// <summary>Once another port of the host has answered, there is a route. So failures count, also without an earlier answer.</summary>
+    public AddressProbes Beside(AddressProbes other) =>
+        other.WasReached && other.Address.Host == Address.Host ? this with { WasReached = true } : this;
+
     /// <param name="time">Null for a failure.</param>
     public AddressProbes With(TimeSpan? time) => this with
     {

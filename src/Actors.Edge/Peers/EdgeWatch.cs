@@ -1,4 +1,5 @@
 using Actors.Edge.Settings;
+using Actors.Hosting;
 
 namespace Actors.Edge.Peers;
 
@@ -85,13 +86,28 @@ internal sealed class EdgeWatch(NetworkSettings network, Roster roster, IEdgeLin
         // With the PROXY protocol, viewers reach an edge only through its balancer.
         var address = edge.Address;
         var isHidden = network.Local.RequiresProxyHeader && address.Hosts.Publish is [];
-        edge.Probes = await Task.WhenAll((isHidden ? [] : EdgeHosts.At(address.Hosts.Publish, address.Viewers)).Select(async at =>
+        var published = isHidden ? [] : EdgeHosts.At(address.Hosts.Publish, address.Viewers);
+        edge.Probes = [.. (await Task.WhenAll(published.Select(ProbePortsAsync))).SelectMany(ports => ports)];
+
+        async Task<AddressProbes[]> ProbePortsAsync(NodeAddress at)
+        {
+            var plain = RecordAsync(at, () => links.ProbeAsync(address, at, network.PeerTimeout));
+            if (address.Tls is not { } tls)
+                return [await plain];
+
+            // A handshake would need a host name with a certificate.
+            var secured = address.Hosts.Publish is [] ? tls : at with { Port = tls.Port };
+            var probes = await RecordAsync(secured, () => links.CanConnectAsync(secured, network.PeerTimeout));
+            return [await plain, probes.Beside(await plain)];
+        }
+
+        async Task<AddressProbes> RecordAsync(NodeAddress at, Func<Task<bool>> probe)
         {
             var began = time.GetTimestamp();
-            var isHealthy = await links.ProbeAsync(address, at, network.PeerTimeout);
+            var isHealthy = await probe();
             var before = edge.Probes.FirstOrDefault(probes => probes.Address == at) ?? new AddressProbes(at);
             return before.With(isHealthy ? time.GetElapsedTime(began) : null);
-        }));
+        }
     }
 
     /// <summary>Asks for a report, which the edge holds back until it has a revision.</summary>

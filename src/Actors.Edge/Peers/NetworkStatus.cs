@@ -20,6 +20,10 @@ internal sealed record EdgeStatus(
     /// <inheritdoc cref="EdgeAddress.Weight"/>
     public int Weight { get; init; } = EdgeAddress.UsualWeight;
 
+    /// <summary>The port for HTTPS. Null without one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? TlsPort { get; init; }
+
     /// <summary>False for an edge that would refuse viewers, or soon will.</summary>
     [JsonIgnore]
     public bool IsForViewers => State is not (NetworkStatus.Joining or NetworkStatus.Leaving or NetworkStatus.OtherDomain);
@@ -75,6 +79,7 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
             {
                 Publish = [.. edge.Address.Hosts.Publish.Select(address => address.ToString())],
                 Weight = edge.Report?.Weight ?? EdgeAddress.UsualWeight,
+                TlsPort = edge.Address.Tls?.Port,
             };
         })])
         {

@@ -65,8 +65,8 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
     [
         Read("/v1/edges", "listEdges",
             "Reports the edges. Answers {domain, networks, locations, places, hasProbes, certificates, edges: [{name, region, viewers, "
-            + "state, revision, confirmedAt, load, traffic, roundTrips, near, warnings, publish, weight}]}. The traffic is {requests, "
-            + "hits, bytesToViewers, bytesFromOrigins}. The figures are about a second old, and need no control group.",
+            + "state, revision, confirmedAt, load, traffic, roundTrips, near, warnings, publish, weight, tlsPort}]}. The traffic is "
+            + "{requests, hits, bytesToViewers, bytesFromOrigins}. The figures are about a second old, and need no control group.",
             request => Task.FromResult(NetworkStatus.Of(request.Node))),
         Read("/v1/edges/log", "getEdgeLog",
             "Sums up the requests for each behavior. Each item of paths has proposedSeconds for its min-time, and the personalHeader "

@@ -147,7 +147,7 @@ internal sealed class ZoneSource(NodeClient given, string file, Action<string> w
         var probed = await ProbeKnownAsync();
 
         // The edges may only be restarting, so an empty zone never replaces the file.
-        if (!probed.Edges.Any(edge => edge.State == NetworkStatus.Serving))
+        if (!probed.Edges.Any(edge => edge.State is NetworkStatus.Serving or NetworkStatus.Unreachable))
             return view.Status.Edges.Count == 0 ? view.Status : null;
         if (!_keepsForgottenEdges)
             warn($"{view.Node} no longer knows the edges, so the answers name the last known ones while they answer: check its disk");
@@ -163,8 +163,17 @@ internal sealed class ZoneSource(NodeClient given, string file, Action<string> w
         if (!edge.IsForViewers || !NodeAddress.TryParse(edge.Viewers, out var viewers, out _))
             return edge;
         var addresses = edge.Publish.Select(host => viewers with { Host = host }).DefaultIfEmpty(viewers);
-        var answers = await Task.WhenAll(addresses.Select(address => _probe.IsHealthyAsync(address, ProbeTimeout)));
-        return edge with { State = answers.Contains(true) ? NetworkStatus.Serving : NetworkStatus.Silent };
+        var answers = await Task.WhenAll(addresses.Select(StateAtAsync));
+        var state = Array.Find([NetworkStatus.Serving, NetworkStatus.Unreachable], answers.Contains);
+        return edge with { State = state ?? NetworkStatus.Silent };
+
+        async Task<string> StateAtAsync(NodeAddress address)
+        {
+            if (!await _probe.IsHealthyAsync(address, ProbeTimeout))
+                return NetworkStatus.Silent;
+            var isOpen = edge.TlsPort is not { } port || await HealthProbe.CanConnectAsync(address with { Port = port }, ProbeTimeout);
+            return isOpen ? NetworkStatus.Serving : NetworkStatus.Unreachable;
+        }
     }
 
     private Stored? Load()
@@ -184,7 +193,8 @@ internal sealed class ZoneSource(NodeClient given, string file, Action<string> w
     private void Save()
     {
         var (status, nodes) = _known;
-        var edges = status.Edges.Select(edge => new { edge.Name, edge.Region, edge.Viewers, edge.Publish, edge.State, edge.Weight });
+        var edges = status.Edges.Select(
+            edge => new { edge.Name, edge.Region, edge.Viewers, edge.TlsPort, edge.Publish, edge.State, edge.Weight });
         var outline = JsonSerializer.Serialize(new { status.Domain, status.Networks, status.Places, status.Locations, edges, nodes });
         if (outline == _saved)
             return;

@@ -23,6 +23,17 @@ internal static class Blame
     /// <remarks>With <c>Expect</c>, .NET sends a request again after a lost connection. So an earlier try may have arrived.</remarks>
     public static bool IsUnsent(Exception error, OutgoingRequest request) => IsUnreached(error) && request.Headers.Expect.Count == 0;
 
+    /// <summary>The reason for a line of the log.</summary>
+    /// <param name="isWrite">The request is not sent again when its connection closes.</param>
+    public static string Describe(Exception error, bool isWrite)
+    {
+        var reason = error.GetBaseException().Message;
+        var hasClosed = error is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded } || IsCut(error);
+        return isWrite && hasClosed
+            ? $"{reason.TrimEnd('.')}; if the origin closes idle connections, set origin-idle-time below its time"
+            : reason;
+    }
+
     public static bool IsOnOrigin(Exception error, OutgoingRequest request, TimeSpan elapsed)
     {
         if (error is TooManyStreamsException)

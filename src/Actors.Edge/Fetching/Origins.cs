@@ -178,7 +178,9 @@ internal sealed class Origins(
         }
         catch (Exception e)
         {
-            Failed(limit.IsCancellationRequested ? $"no answer within {(Now - began).TotalSeconds:0.#} s" : e.GetBaseException().Message);
+            Failed(limit.IsCancellationRequested
+                ? $"no answer within {(Now - began).TotalSeconds:0.#} s"
+                : Blame.Describe(e, isWrite: !request.MayRepeat));
             if (e.GetBaseException() is not BudgetSpentException)
                 JudgePath(e);
             if (limit.IsCancellationRequested && !cancellation.IsCancellationRequested)

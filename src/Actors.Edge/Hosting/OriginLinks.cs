@@ -28,12 +28,22 @@ internal sealed class OriginLinks(
             client.Dispose();
     }
 
+    /// <summary>The pool looks for idle connections only after each quarter of its timeout, and at most once a second.</summary>
+    /// <returns>Zero if no connection may be used twice.</returns>
+    private static TimeSpan PoolTimeoutFor(TimeSpan idleTime) => idleTime.TotalSeconds switch
+    {
+        < 1 => TimeSpan.Zero,
+        < 5 and var seconds => TimeSpan.FromSeconds(Math.Max(seconds - 1, 0.001)),
+        var seconds => TimeSpan.FromSeconds(0.8 * Math.Min(seconds, 3_600)),
+    };
+
     private HttpMessageInvoker Create(string host, Portion? portion) =>
         Origin.CreateClient(settings.CreateCache(), () => CreatePool(host, portion));
 
     private SocketsHttpHandler CreatePool(string host, Portion? portion)
     {
         var handler = Origin.CreateHandler(settings.CreateCache(), encodingOf);
+        handler.PooledConnectionIdleTimeout = PoolTimeoutFor(settings.OriginIdleTime);
         handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             certificate is X509Certificate2 given && Check(host, given, chain!, errors);
         configure?.Invoke(handler, portion);

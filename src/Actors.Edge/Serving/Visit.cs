@@ -61,8 +61,9 @@ internal class Visit(Forwarder forwarder, Origins origins, Route route, string t
 
     public override void ReportPersonal(string header) => Route.Log.PersonalHeader = header;
 
-    public override void Report(string method, Exception? error) =>
-        origins.Warn($"{method} {Viewer.Site}{Key.Path}", error?.GetBaseException().Message ?? "no answer in time");
+    public override void Report(string method, Exception? error) => origins.Warn(
+        $"{method} {Viewer.Site}{Key.Path}",
+        error is null ? "no answer in time" : Blame.Describe(error, isWrite: !Invalidation.IsSafe(method)));
 
     public static CacheKey KeyOf(Route route, string target, Viewer viewer) =>
         new(route.KeyPrefix is { } prefix ? string.Concat(prefix, target, CacheKey.HostMark, viewer.Host) : viewer.Site + target);

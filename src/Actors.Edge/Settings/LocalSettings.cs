@@ -17,13 +17,15 @@ internal sealed record LocalSettings
     [
         "memory", "disk", "max-object", "max-variants", "stale-if-unreachable", "max-origin-connections", "max-origin-streams",
         "max-waiting", "limits", "trusted-proxies", "trusted-headers", "harmless-headers", "buckets", "origin-authority", "access-log",
-        "proxy-protocol",
+        "proxy-protocol", "origin-idle-time",
     ];
 
     private const long DefaultBody = 100 << 20;
 
     /// <summary>Over HTTP/2, each cookie is a field, and browsers keep 180 for a site. The server joins them in quadratic time.</summary>
     private const int MaxHeaderFields = 1000;
+
+    private static readonly TimeSpan DefaultOriginIdleTime = TimeSpan.FromMinutes(1);
 
     /// <summary>Sets the sizes and limits of the cache, except those of its disk.</summary>
     public Action<HttpCacheOptions> Size { get; private init; } = _ => { };
@@ -37,6 +39,9 @@ internal sealed record LocalSettings
 
     /// <summary>Each connection from one of the <see cref="TrustedProxies"/> begins with a header of the PROXY protocol.</summary>
     public bool RequiresProxyHeader { get; private init; }
+
+    /// <summary>No request goes on a connection to an origin that was idle for longer.</summary>
+    public TimeSpan OriginIdleTime { get; private init; } = DefaultOriginIdleTime;
 
     public HarmlessHeaders Harmless { get; init; } = HarmlessHeaders.Common;
 
@@ -57,6 +62,7 @@ internal sealed record LocalSettings
             Limit = server => ReadLimits(limits, server),
             TrustedProxies = ForwardingSettings.ReadTrustedProxies(block, usesProxyProtocol),
             RequiresProxyHeader = usesProxyProtocol,
+            OriginIdleTime = block.PositiveTime("origin-idle-time", DefaultOriginIdleTime),
             Harmless = ForwardingSettings.ReadHarmlessHeaders(block),
             AccessLog = ReadAccessLog(block.Block("access-log", "file", "format"), isEdge),
             Buckets = block.Block("buckets").Names.ToDictionary(name => name, name => BucketSettings.Read(block.Block("buckets"), name)),

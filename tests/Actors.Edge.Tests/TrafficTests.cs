@@ -77,6 +77,35 @@ public sealed class TrafficTests : IDisposable
     }
 
     [Fact]
+    public void An_edge_forgets_a_deleted_distribution_after_it_has_reported_its_bytes()
+    {
+        _network.Get("e1");
+        _network.Change(control => control.DeleteAsync(TestNetwork.Host));
+
+        _network.Wait(25);
+
+        Assert.Empty(_network["e1"].Edge!.Follower.Sites.Log.Sent);
+        Assert.Equal(1_000, Account.InMonth);
+    }
+
+    [Theory]
+    [InlineData(TrafficLedger.Level, "last-month new older")]
+    [InlineData(TrafficLedger.ExpiryLevel, "last-month new")]
+    public void The_ledger_removes_an_account_without_bytes_in_this_month_and_the_last(byte level, string kept)
+    {
+        var group = new DirectGroup(new ControlMachine());
+        group.Space.Level = level;
+        var context = new TestContext(group.Space, 0);
+        var today = DateOnly.FromDateTime(context.Timestamp.UtcDateTime);
+        group.Space.Write("traffic/last-month", new TrafficAccount("last-month", today.AddMonths(-1), 1, 1, 0));
+        group.Space.Write("traffic/older", new TrafficAccount("older", today.AddMonths(-2), 1, 1, 0));
+
+        TrafficLedger.Add(context, "e1", new TrafficBatch(1, 1, new Dictionary<string, long> { ["new"] = 1 }));
+
+        Assert.Equal(kept, string.Join(' ', TrafficLedger.Page(group.Space, "").Select(account => account.Distribution)));
+    }
+
+    [Fact]
     public void An_alarm_needs_its_period()
     {
         var refusal = Assert.Throws<ConfigurationException>(() => _network.Set("traffic-alarm = 1 TB"));

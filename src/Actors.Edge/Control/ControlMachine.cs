@@ -17,7 +17,7 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware, 
     /// <summary>Null for seven days. Only the ageing test shortens it, because all replicas need the same time.</summary>
     public TimeSpan? InvalidationsKept { get; init; }
 
-    public byte HighestLevel => TrafficLedger.Level;
+    public byte HighestLevel => TrafficLedger.ExpiryLevel;
 
     public string RestoreWarning =>
         "the paths of all distributions are as public as they were at the backup: check them. "

@@ -30,17 +30,23 @@ internal static class TrafficLedger
     /// <summary>The level of <see cref="ControlMachine"/> that has these sums.</summary>
     public const byte Level = 4;
 
+    /// <summary>From this level on, an account is removed when all its sums are back at zero.</summary>
+    public const byte ExpiryLevel = 5;
+
     /// <summary>The accounts of so many distributions fit into the reply to a command.</summary>
     public const int BatchSize = 50;
 
     public const int PageSize = 250;
 
     private const string Accounts = "traffic/";
+    private const string SweptMonth = "traffic-swept";
 
     /// <returns>The accounts of the batch's distributions.</returns>
     public static List<TrafficAccount> Add(ApplyContext context, string edge, TrafficBatch batch)
     {
         var (state, today) = (context.State, DateOnly.FromDateTime(context.Timestamp.UtcDateTime));
+        if (state.Level >= ExpiryLevel)
+            RemoveExpired(state, today);
         var isRepeat = state.Read<TrafficBatch>($"sender/{edge}") is { } last && last.Run == batch.Run && last.Number >= batch.Number;
         if (!isRepeat)
             state.Write($"sender/{edge}", batch with { Bytes = new Dictionary<string, long>() });
@@ -58,4 +64,15 @@ internal static class TrafficLedger
     /// <param name="after">The id before the first one of the page.</param>
     public static List<TrafficAccount> Page(IStateReader state, string after) =>
         [.. state.From(Accounts, $"{Accounts}{after}\0").Take(PageSize).Select(bytes => Json.Read<TrafficAccount>(bytes))];
+
+    /// <summary>Once in each month. A deleted distribution keeps its sums for as long as any other one.</summary>
+    private static void RemoveExpired(IStateSpace state, DateOnly today)
+    {
+        var month = new DateOnly(today.Year, today.Month, 1);
+        if (state.Read<DateOnly>(SweptMonth) >= month)
+            return;
+        state.Write(SweptMonth, month);
+        foreach (var account in state.ReadAll<TrafficAccount>(Accounts).Where(account => account.Day < month.AddMonths(-1)).ToList())
+            state.Remove(Accounts + account.Distribution);
+    }
 }

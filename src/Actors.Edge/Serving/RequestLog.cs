@@ -50,6 +50,12 @@ internal sealed class RequestLog
         _paths.AggregateBy(path => path.Key.Distribution, 0L, (sum, path) => sum + path.Value.Sent);
 
     public PathLog Of(string distribution, string path) => _paths.GetOrAdd((distribution, path), key => new PathLog(key.Distribution, key.Path));
+
+    public void Forget(IReadOnlySet<string> distributions)
+    {
+        foreach (var key in _paths.Keys.Where(key => distributions.Contains(key.Distribution)))
+            _paths.TryRemove(key, out _);
+    }
 }
 
 /// <summary>Counts the requests of one behavior.</summary>

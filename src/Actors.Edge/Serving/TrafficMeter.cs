@@ -22,6 +22,7 @@ internal sealed class TrafficMeter(NetworkNode node, Follower follower)
     private readonly long _run = node.Time.GetUtcNow().UtcTicks;
     private long _number;
     private Dictionary<string, long> _batched = [];
+    private HashSet<string> _unserved = [];
     private bool _isCounted;
 
     /// <summary>About the distributions that have passed their alarm.</summary>
@@ -43,7 +44,8 @@ internal sealed class TrafficMeter(NetworkNode node, Follower follower)
             if (await TrySendAsync())
             {
                 BatchNewBytes();
-                await TrySendAsync();
+                if (await TrySendAsync())
+                    ForgetDeleted();
             }
 
             Warn();
@@ -106,6 +108,21 @@ internal sealed class TrafficMeter(NetworkNode node, Follower follower)
         foreach (var some in added.OrderBy(each => each.Id, StringComparer.Ordinal).Chunk(TrafficLedger.BatchSize))
             _open.Enqueue(new TrafficBatch(_run, ++_number, some.ToDictionary()));
         _batched = sent;
+    }
+
+    /// <summary>Waits for a second report without the distribution, because a new one has its log before it is served.</summary>
+    private void ForgetDeleted()
+    {
+        var sites = follower.Sites;
+        var unserved = _batched.Keys.Where(id => sites.Find(id) is null).ToHashSet();
+        var deleted = unserved.Intersect(_unserved).ToHashSet();
+        _unserved = unserved;
+        sites.Log.Forget(deleted);
+        foreach (var id in deleted)
+        {
+            _batched.Remove(id);
+            _accounts.TryRemove(id, out _);
+        }
     }
 
     private void Warn()

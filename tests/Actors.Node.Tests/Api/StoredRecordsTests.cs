@@ -217,7 +217,7 @@ public sealed class StoredRecordsTests
         var (order, range) = (new PlaceOrder(1, HasHomes: true), new PlaceRange("from"u8.ToArray(), "to"u8.ToArray()));
         var (source, target) = (new Shard([], new GroupId("orders.s1"), [N1]) { Home = "eu", Forgotten = (2, 3) }, new Shard([], new GroupId("orders.s2"), [N1]) { Home = "eu" });
         var move = new RangeMove(7, range, source.Group, target.Group) { State = MoveState.GivenUp, Decision = 8, Revision = 9, CompleteAt = 10 };
-        var handover = new Handover(7, range, IsIncoming: true) { Copy = 2, Next = 3, Revision = 4, CompleteAt = 5 };
+        var handover = new Actors.Sharding.Handover(7, range, IsIncoming: true) { Copy = 2, Next = 3, Revision = 4, CompleteAt = 5 };
         var chunk = new ByteWriter();
         new RangeChunk([new StatePiece("key"u8.ToArray(), 2, 9, "piece"u8.ToArray())], ["removed"u8.ToArray()], [new KeptToken("token"u8.ToArray(), "record"u8.ToArray(), 3)]).Write(chunk);
         var put = ShardRequest.In(order.PlaceOf("eu"u8), KeyValueCodec.WriteCommand(new KeyValueCommand { Op = KeyValueOp.Put, Key = "eu/key"u8, Value = "value"u8 }));

@@ -34,15 +34,22 @@ internal sealed class PendingEvent(StoredEvent stored, ReadOnlyMemory<byte> cont
     /// <summary>True after the event was decoded or skipped.</summary>
     public bool IsReadable => _envelopes is not null;
 
-    /// <summary>The declared name of its type; null when another serializer has written it.</summary>
+    /// <summary>The declared name of its type; null when another serializer has written it, or its header is damaged.</summary>
     public string? TypeName
     {
         get
         {
-            var reader = new ByteReader(content);
-            PayloadCodec.ReadEventHeader(ref reader);
-            var (serializer, manifest) = PayloadCodec.ReadPayloadHeader(ref reader);
-            return serializer == NamedTypeSerializer.Id ? manifest : null;
+            try
+            {
+                var reader = new ByteReader(content);
+                PayloadCodec.ReadEventHeader(ref reader);
+                var (serializer, manifest) = PayloadCodec.ReadPayloadHeader(ref reader);
+                return serializer == NamedTypeSerializer.Id ? manifest : null;
+            }
+            catch (MalformedException)
+            {
+                return null;
+            }
         }
     }
 

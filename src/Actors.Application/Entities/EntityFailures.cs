@@ -10,7 +10,9 @@ namespace Actors;
 /// </remarks>
 internal sealed class EntityFailures(IInternalActorRef entity)
 {
-    private static readonly TimeSpan ShardPatience = TimeSpan.FromSeconds(1);
+    private const int MaxLooks = 1_000;
+
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(5);
 
     private FailedAsk? _due;
     private List<FailedAsk>? _failedWrites;
@@ -85,9 +87,10 @@ internal sealed class EntityFailures(IInternalActorRef entity)
     // A caller may ask again at once. By then the shard must know of the stop, or it would pass the request to this actor.
     private async Task ShardHasNoticedAsync()
     {
-        await entity.WatchAsync().ConfigureAwait(false);
-        Task identity = entity.Parent.Ask<ActorIdentity>(new Identify(null), ShardPatience);
-        await identity.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // A watch would end too early: at the close of the mailbox, before the parent is told.
+        var shard = (ActorRefWithCell)entity.Parent;
+        for (var look = 0; look < MaxLooks && entity.Equals(shard.GetSingleChild(entity.Path.Name)); look++)
+            await Task.Delay(LookInterval).ConfigureAwait(false);
     }
 
     private sealed record FailedAsk(AskSender Ask, EntityFailure Failure)

@@ -1,3 +1,4 @@
+using Actors.Hosting.Joining;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Members;
 using Actors.Persistence.Monitoring;
@@ -13,7 +14,7 @@ internal static class SkipGuard
     /// <param name="typeName">See <see cref="PendingEvent.TypeName"/>.</param>
     public static string? Obstacle(ActorSystem system, string? typeName)
     {
-        if (!MemberMonitor.IsMember(system))
+        if (!MemberMonitor.IsMember(system) || StaysAlone(system))
             return null;
         if (Cluster.Get(system).SelfMember.Status is not (MemberStatus.Up or MemberStatus.WeaklyUp))
             return "this member is not up, and so does not know the others";
@@ -29,6 +30,15 @@ internal static class SkipGuard
         if (peers.FirstOrDefault(peer => MayBeNewer(peer, own)) is { } newer)
             return $"{newer.Name} has another version of the application";
         return peers.FirstOrDefault(peer => !peer.HasAnswered) is { } silent ? $"{silent.Name} has not told its types" : null;
+    }
+
+    /// <summary>A process may have Akka.Cluster without ever joining a cluster. It has no members to wait for.</summary>
+    private static bool StaysAlone(ActorSystem system)
+    {
+        var (cluster, config) = (Cluster.Get(system), system.Settings.Config);
+        var joinsBySeeds = !cluster.Settings.SeedNodes.IsEmpty || config.HasPath("akka.actor.serializers.actors-joining");
+        var willJoin = joinsBySeeds || ClusterJoin.HasBootstrap(config);
+        return cluster.State.Members.IsEmpty && !willJoin;
     }
 
     // Two builds often differ only in the hash of their commit, which has no order. The versions of two applications have none either.

@@ -317,7 +317,7 @@ public sealed partial class ReplicationOptions
             groups.Add(Registers(ReplicatedRegister.Views));
         if (keyspaces.Count > 0)
             groups.Add(Registers(ShardMaps.Group));
-        var logs = broadcastGroups.Where(g => g.Spec.OrderedBy is Orderer.Log).Select(g => ReplicatedOrderer.GroupFor(g.Id, g.Members, g.HeartbeatInterval, g.ElectionTimeout).Validated());
+        var logs = broadcastGroups.Where(g => g.Spec.OrderedBy is Orderer.Log).Select(LogOf);
         var settings = new NodeSettings(
             Cluster, new NodeId(Node), DataDirectory, nodes, [.. groups, .. logs], broadcastGroups, Client.Validated(), Http, tls, Insecure)
         {
@@ -354,6 +354,14 @@ public sealed partial class ReplicationOptions
     }
 
     private GroupSettings Registers(GroupId group) => (ReplicatedRegister.GroupOn(group, FewNodes()) with { HasDefaultMembers = true }).Validated();
+
+    /// <summary>The log of a group of all nodes is placed like a system group. The other nodes follow it from afar.</summary>
+    private GroupSettings LogOf(BroadcastSettings group)
+    {
+        var members = group.AllNodes ? FewNodes() : group.Members;
+        var log = ReplicatedOrderer.GroupFor(group.Id, members, group.HeartbeatInterval, group.ElectionTimeout);
+        return (log with { HasDefaultMembers = group.AllNodes }).Validated();
+    }
 
     /// <summary>The first five nodes, or fewer, so that the number is odd. They hold the data that all nodes must agree on.</summary>
     /// <remarks>Edges come last. Otherwise five new edges would find each other empty, and found these groups a second time.</remarks>
@@ -396,6 +404,8 @@ public sealed partial class ReplicationOptions
     private BroadcastSettings BroadcastGroup(string name, Func<BroadcastSettings, BroadcastSettings> with)
     {
         var settings = with(new BroadcastSettings { Id = new GroupId(name), Members = DefaultMembers });
+        if (settings.AllNodes && !settings.Members.SequenceEqual(DefaultMembers))
+            throw new ConfigurationException($"broadcast group '{name}': all-nodes makes each node a member, so leave out members");
         foreach (var member in settings.Members)
             RequireKnown($"actors.broadcast.{name}.members", member.Value);
         // A node outside a Byzantine group has no keys for it, and the members check the settings.

@@ -33,7 +33,8 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
     {
         if (group is OutsideGroup outside)
             throw new ProblemException(new Problem(409, "not-a-member", outside.Refusal));
-        var after = ResumeAfter(context);
+        var lastId = EventStream.ResumeAfter(context.Request, new Query(context, "after"));
+        BroadcastCursor? after = lastId is { } number ? BroadcastCursor.Of(number) : null;
         var cursor = after;
         var isResumed = after is not null;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
@@ -58,20 +59,6 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
         }
     }
 
-    /// <summary>The cursor in <c>Last-Event-ID</c>, or else in the parameter <c>after</c>. Null when the request has neither.</summary>
-    private static BroadcastCursor? ResumeAfter(HttpContext context)
-    {
-        var query = new Query(context, "after");
-        var header = context.Request.Headers["Last-Event-ID"].ToString();
-        if (header.Length > 0)
-            return Parse("Last-Event-ID", header);
-        return query.Has("after") ? Parse("after", Encoding.UTF8.GetString(query.Bytes("after"))) : null;
-
-        static BroadcastCursor Parse(string name, string text) => BroadcastCursor.TryParse(text, out var cursor)
-            ? cursor
-            : throw new ProblemException(Problem.BadParameter(name, "must be the id of an event of this group, or a whole number"));
-    }
-
     private static async Task<(BroadcastResult Result, MessageId Id)> OutcomeAsync(IBroadcastGroup group, ReadOnlyMemory<byte> payload, CancellationToken end)
     {
         try
@@ -88,6 +75,8 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
     {
         BroadcastResult.TooLong => Problem.TooLarge($"message is over the limit of {limit} bytes"),
         BroadcastResult.Overloaded => new Problem(429, "overloaded", "too many messages of this node are on their way") { RetryAfter = 1 },
+        BroadcastResult.NotAMember when group.Settings.AllNodes =>
+            new Problem(409, "not-a-member", "this node has not joined the group: 'actors status' says why"),
         BroadcastResult.NotAMember => new Problem(409, "not-a-member", (group as OutsideGroup)?.Refusal
             ?? "this node is not a member of the group: send the message to a member, "
             + $"or let this node join with 'actors join NODE --broadcast {group.Settings.Id}'"),

@@ -29,7 +29,7 @@ internal sealed record BroadcastEntry(string Group, string Spec, IReadOnlyList<s
 
     private static async Task<IEnumerable<NodeId>> MembersAsync(IBroadcastGroup group)
     {
-        if (group.Settings.MayJoin is null)
+        if (group.Settings.HasFixedMembers)
             return group.Settings.Members;
         try
         {

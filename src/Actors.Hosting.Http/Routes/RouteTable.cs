@@ -196,9 +196,9 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             "Broadcasts a message. Answers when this node has delivered it, or with 504 after 10 s.",
             r => BroadcastEndpoint.PostAsync(r.Context, r.BroadcastGroup)) { Body = Bytes, Answer = Json<BroadcastAnswer>() },
         new("GET", Broadcast, Right.Read, "listen",
-            "Sends the messages that this node delivers. The id of an event is RUN-POSITION, or with ordered-by = log the position. Its "
-            + "type is message or missed, and its data is {origin, incarnation, sequence, text}. A reader that resumes with a run gets "
-            + "missed for what is not kept. One with a plain position gets the error compacted.",
+            "Sends the messages that this node delivers. The type of an event is message or missed, and its data is {origin, "
+            + "incarnation, sequence, text}. Its id is its position, plus a large number for the node's run unless a log orders the group. "
+            + "A reader that resumes with a run gets missed for what is not kept. One with a plain position gets the error compacted.",
             r => r.Get<BroadcastEndpoint>().GetAsync(r.Context, r.BroadcastGroup))
         { Parameters = ["after", Header("Last-Event-ID")], Answer = Events },
         new("GET", Broadcast + "/members", Right.Read, "getBroadcastMembers",

@@ -11,7 +11,7 @@ internal static class BroadcastBlock
     [
         "reliability", "ordering", "faults", "dissemination", "children", "acknowledgement", "ordered-by", "members", "views", "keys",
         "max-message-bytes", "window", "max-buffered-bytes", "digest-interval", "stability-timeout", "batch-delay", "heartbeat-interval",
-        "election-timeout", "min-retransmit", "delivered-kept",
+        "election-timeout", "min-retransmit", "delivered-kept", "all-nodes",
     ];
 
     private static readonly Dictionary<string, Reliability> Reliabilities = new()
@@ -68,13 +68,17 @@ internal static class BroadcastBlock
     public static void Add(ReplicationOptions options, string name, SettingsBlock groups, ICollection<string> notes)
     {
         var block = groups.Block(name, Settings);
-        var spec = Spec(block);
+        var allNodes = block.Switch("all-nodes", otherwise: false);
+        if (allNodes && Array.Find(["members", "views"], block.Has) is { } needless)
+            throw block.Fault(needless, "has no effect with all-nodes = on: leave it out");
+        var spec = Spec(block, allNodes);
         var viewsChange = block.Word("views", Views) == "agreed";
         var members = block.Has("members") ? block.List("members").Select(m => new NodeId(m)).ToList() : null;
         var keys = block.Has("keys") ? FolderName.Read(block, "keys", "", Directory.Exists, notes) : null;
         options.AddBroadcast(name, defaults => defaults with
         {
             Spec = spec(defaults.Spec.Dissemination.Kind),
+            AllNodes = allNodes,
             Members = members ?? defaults.Members,
             MayJoin = viewsChange ? [.. defaults.Members.Except(members ?? defaults.Members)] : null,
             Keys = keys is null || members?.Contains(new NodeId(options.Node)) is false ? null
@@ -105,12 +109,15 @@ internal static class BroadcastBlock
     }
 
     /// <summary>Reads the words at once. The result takes the dissemination that counts when the block names none.</summary>
-    private static Func<DisseminationKind, BroadcastSpec> Spec(SettingsBlock block)
+    private static Func<DisseminationKind, BroadcastSpec> Spec(SettingsBlock block, bool allNodes)
     {
         DisseminationKind? named = block.Has("dissemination") ? block.Word("dissemination", Ways) : null;
         var (reliability, ordering) = (block.Word("reliability", Reliabilities), block.Word("ordering", Orderings));
         var (faults, acknowledgement) = (block.Word("faults", Faults), block.Word("acknowledgement", Acknowledgements));
-        var orderer = block.Word("ordered-by", Orderers);
+        var needsLog = allNodes && ordering.HasFlag(Ordering.Total);
+        var orderer = block.Word("ordered-by", Orderers, needsLog ? Orderer.Log : Orderer.Sequencer);
+        if (needsLog && orderer is not Orderer.Log)
+            throw block.Fault("ordered-by", "must be log with all-nodes = on, because the members of a sequencer are fixed");
         return usual =>
         {
             var way = named ?? usual;

@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace Actors.TestKit;
 
-/// <summary>A broadcast group with agreed views on the nodes of a cluster. Create it before the first node.</summary>
+/// <summary>A broadcast group with agreed views, or of all nodes of a cluster. Create it before the first node.</summary>
 /// <remarks>It must outlive its members. <see cref="BroadcastSwarm"/> checks the properties of its deliveries.</remarks>
 internal sealed class ClusterBroadcast
 {
@@ -25,7 +25,13 @@ internal sealed class ClusterBroadcast
             Spec = new(random.Chance(0.5) ? Reliability.Reliable : Reliability.UniformReliable),
             MinRetransmit = TimeSpan.FromMilliseconds(200),     // its ticks would be most of the work of a run
         };
-        cluster.Settings = cluster.Settings with { HasAgreedViews = true };
+        if (random.Chance(0.5))
+        {
+            var spec = random.Chance(0.3) ? new BroadcastSpec(Reliability.UniformReliable, Ordering.Total) : _settings.Spec;
+            _settings = (_settings with { AllNodes = true, Members = cluster.Settings.InitialNodes, Spec = spec }).Validated();
+        }
+
+        cluster.Settings = cluster.Settings with { Broadcast = _settings };
         cluster.Started += (member, _) =>
         {
             if (member.Settings.IsStranger)
@@ -39,6 +45,8 @@ internal sealed class ClusterBroadcast
     /// <summary>Null when the group has its size and one whole view, each member counts, and all deliver a new message of each.</summary>
     public string? Flaw()
     {
+        if (_settings.AllNodes)
+            return FlawOfAllNodes();
         var views = _cluster.Running.ToList().ConvertAll(member => (At: member, View: _cluster.Await(GroupAt(member).MembersAsync())));
         var view = views.MaxBy(each => each.View.Number).View;
         List<NodeId> nodes = [.. view.Members.Select(member => member.Node)];
@@ -59,6 +67,20 @@ internal sealed class ClusterBroadcast
 
         static string Text(SimMember at, BroadcastView known) =>
             $"{at} has the {(known.IsWhole ? "whole " : "")}view {known.Number} [{string.Join(' ', known.Members)}]";
+    }
+
+    private string? FlawOfAllNodes()
+    {
+        var running = _cluster.Running.ToList();
+        var sent = Task.WhenAll(running.Select(member => GroupAt(member).BroadcastAsync(new byte[1])));
+        _cluster.Simulation.RunFor(TimeSpan.FromSeconds(1));
+        if (!sent.IsCompleted)
+            return "a broadcast to all nodes waits";
+        var lacking = from message in sent.Result
+                      from member in running
+                      where !_delivered.Contains((member.Name, message.Id))
+                      select $"{member} lacks {message.Id}, which is {message.Result}";
+        return lacking.FirstOrDefault();
     }
 
     // A restart of the participant ends its listeners. An application then listens again.

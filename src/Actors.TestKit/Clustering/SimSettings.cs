@@ -1,8 +1,10 @@
+using Actors.Broadcast;
 using Actors.Clustering;
 using Actors.GroupDirectory;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
+using Actors.Replication.Order;
 using Actors.Sharding;
 
 namespace Actors.TestKit;
@@ -41,8 +43,11 @@ internal sealed record SimSettings
     /// <summary>How long the program takes to start. Until then, the node does not report what it lacks.</summary>
     public TimeSpan StartTime { get; init; }
 
+    /// <summary>A validated broadcast group. The nodes get the system group that it needs, and the caller starts it.</summary>
+    public BroadcastSettings? Broadcast { get; init; }
+
     /// <summary>True when the nodes need the register for the views of broadcast groups.</summary>
-    public bool HasAgreedViews { get; init; }
+    public bool HasAgreedViews => Broadcast?.MayJoin is not null;
 
     /// <summary>True when the nodes need the directory even if no group begins under it, as for a change of protocol.</summary>
     public bool HasDirectory { get; init; }
@@ -102,7 +107,16 @@ internal sealed record SimSettings
             system.Add(ReplicatedRegister.GroupOn(ShardMaps.Group, few));
         if (HasAgreedViews)
             system.Add(ReplicatedRegister.GroupOn(ReplicatedRegister.Views, few));
-        return [.. Groups, .. system.Select(group => Patient(group) with { HasDefaultMembers = true })];
+        return [.. Groups, .. system.Select(group => Patient(group) with { HasDefaultMembers = true }), .. BroadcastLogs(few)];
+    }
+
+    private IEnumerable<GroupSettings> BroadcastLogs(List<NodeId> few)
+    {
+        if (Broadcast is not { Spec.OrderedBy: Orderer.Log } group)
+            return [];
+        var members = group.AllNodes ? few : group.Members;
+        var log = ReplicatedOrderer.GroupFor(group.Id, members, group.HeartbeatInterval, group.ElectionTimeout);
+        return [Patient(log) with { HasDefaultMembers = group.AllNodes }];
     }
 
     /// <summary>Makes the root <see cref="Patient"/>, and gives it a short log.</summary>

@@ -3,13 +3,18 @@ using System.Globalization;
 namespace Actors.Broadcast;
 
 /// <summary>A place in the deliveries of a member, after which a subscriber resumes. Store it as its text.</summary>
+/// <remarks>The text is one number below 2^53, the sum of both parts, because HTTP clients read the id of an event as a number.</remarks>
 /// <param name="Run">
-/// The incarnation of the member that counted the position. 0 stands for the present one. It is always 0 if a log orders the group,
-/// because such positions hold on all members and after restarts.
+/// A large number that tells the runs of members apart. 0 stands for the present run. It is always 0 if a log orders the group, because
+/// such positions hold on all members and after restarts.
 /// </param>
 /// <param name="Position">See <see cref="Delivered.Position"/>.</param>
 public readonly record struct BroadcastCursor(long Run, long Position)
 {
+    private const long FirstRun = 1_000_000_000_000_000;
+    private const long RunSpacing = 10_000_000_000;
+    private const long Runs = 799_999;      // a prime, because incarnations come from clocks that may be coarse
+
     /// <summary>The place before the first delivery.</summary>
     public static BroadcastCursor Start => default;
 
@@ -20,26 +25,24 @@ public readonly record struct BroadcastCursor(long Run, long Position)
     /// <exception cref="FormatException">The text is neither.</exception>
     public static BroadcastCursor Parse(string text) => TryParse(text, out var cursor)
         ? cursor
-        : throw new FormatException($"'{text}' is not a broadcast cursor: give RUN-POSITION or POSITION, as whole numbers");
+        : throw new FormatException($"'{text}' is not a broadcast cursor, which is a whole number");
 
     /// <summary>Reads the text of a cursor, or a plain position. Returns false when the text is neither.</summary>
     public static bool TryParse(string? text, out BroadcastCursor cursor)
     {
-        cursor = default;
-        var parts = (text ?? "").Split('-', 2);
-        var run = 0L;
-        if (parts.Length == 2 && !TryParseNumber(parts[0], out run))
-            return false;
-        if (!TryParseNumber(parts[^1], out var position))
-            return false;
-        cursor = new BroadcastCursor(run, position);
-        return true;
+        var isNumber = long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number);
+        cursor = Of(number);
+        return isNumber;
     }
 
-    /// <summary><c>RUN-POSITION</c>, or only the position if the run is 0.</summary>
-    public override string ToString() =>
-        Run == 0 ? Position.ToString(CultureInfo.InvariantCulture) : string.Create(CultureInfo.InvariantCulture, $"{Run}-{Position}");
+    /// <summary>The text that <see cref="Parse"/> reads.</summary>
+    public override string ToString() => (Run + Position).ToString(CultureInfo.InvariantCulture);
 
-    private static bool TryParseNumber(string text, out long number) =>
-        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
+    internal static BroadcastCursor Of(long number)
+    {
+        var position = number < FirstRun ? number : number % RunSpacing;
+        return new BroadcastCursor(number - position, position);
+    }
+
+    internal static long RunOf(long incarnation) => FirstRun + incarnation % Runs * RunSpacing;
 }

@@ -152,6 +152,8 @@ internal sealed class BroadcastHandle : IBroadcast
             finally
             {
                 channel.Writer.TryComplete();       // the next delivery finds the channel closed and ends the subscription
+                if (channel.Reader.Count == 0 && !ended.IsCancellationRequested)
+                    participant(new ListenerDone());
             }
 
             bool Take(Delivered delivered)

@@ -27,6 +27,13 @@ public sealed record BroadcastSettings
     /// </summary>
     public IReadOnlyList<NodeId>? MayJoin { get; init; }
 
+    /// <summary>True to make all nodes of the cluster members, as they come and go. Leave <see cref="Members"/> as it is then.</summary>
+    /// <remarks>
+    /// A total order is then kept by a replicated log, whichever orderer <see cref="Spec"/> names. Other groups need at least reliable,
+    /// and take in at most 64 nodes.
+    /// </remarks>
+    public bool AllNodes { get; init; }
+
     /// <summary>What the group promises. Default: reliable, FIFO, omission, direct.</summary>
     public BroadcastSpec Spec { get; init; } = new();
 
@@ -83,18 +90,38 @@ public sealed record BroadcastSettings
     internal bool IsOpen { get; init; }
 
     /// <summary>True when <paramref name="node"/> is a member or may become one.</summary>
-    internal bool Includes(NodeId node) => Members.Contains(node) || (MayJoin is not null && (IsOpen || MayJoin.Contains(node)));
+    internal bool Includes(NodeId node) => IsOpenToAll || Members.Contains(node) || MayJoin?.Contains(node) is true;
 
-    /// <summary>Checks every value and combination.</summary>
+    internal bool HasFixedMembers => MayJoin is null && !AllNodes;
+
+    private bool IsOpenToAll => AllNodes || (IsOpen && MayJoin is not null);
+
+    /// <summary>Checks every value and combination. The result also has the settings that follow from <see cref="AllNodes"/>.</summary>
     /// <exception cref="ArgumentException">A value is out of range. The message names the setting as in HOCON, and the allowed range.</exception>
-    public BroadcastSettings Validated()
+    public BroadcastSettings Validated() => (AllNodes ? ForAllNodes() : this).Checked();
+
+    private BroadcastSettings ForAllNodes()
+    {
+        Require(!Spec.IsByzantine, "all-nodes", "is refused with faults = byzantine, where each member has a key: name the members");
+        Require(!Spec.IsPlumtree, "all-nodes", "is refused with plumtree, because its views are partial: name the members");
+        Require(Spec.Reliability is not Reliability.BestEffort, "all-nodes", "needs at least reliability = reliable");
+        Require(MayJoin is null or [], "all-nodes", "lets each node join: leave out MayJoin");
+        IReadOnlyList<NodeId> first = [.. Members.Take(MaxMembers)];
+        if (!Spec.IsTotal)
+            return this with { Members = first, MayJoin = [], IsOpen = true };
+        var byLog = new BroadcastSpec(Reliability.UniformReliable, Spec.Ordering, Spec.Faults, orderedBy: Orderer.Log);
+        return this with { Members = first, MayJoin = null, Spec = byLog };
+    }
+
+    private BroadcastSettings Checked()
     {
         var most = Spec.IsPlumtree ? MaxPlumtreeMembers : MaxMembers;
         Require(Members.Count > 0 && Members.Count <= most, "members", $"must name 1 to {most} nodes, names {Members.Count}{(Members.Count > most && !Spec.IsPlumtree ? ": more need dissemination = plumtree" : "")}");
         Require(Members.Distinct().Count() == Members.Count, "members", "names a node twice");
         try
         {
-            Spec.RequireMembers(Members.Count);
+            if (!AllNodes)      // a cluster has two nodes on its way to three
+                Spec.RequireMembers(Members.Count);
         }
         catch (ArgumentException e)
         {
@@ -122,7 +149,7 @@ public sealed record BroadcastSettings
             Require(IsOpen || Members.Count + MayJoin.Count <= MaxMembers, "views",
                 $"may have at most {MaxMembers} nodes, members included, and have {Members.Count + MayJoin.Count}");
             Require(Spec.Reliability is not Reliability.BestEffort, "views", "= agreed needs at least reliable: with best effort, a member drops the messages of a node that it does not know yet");
-            Require(!Spec.IsTotal, "views", "= agreed is not available with a total order yet: its members are fixed");
+            Require(!Spec.IsTotal, "views", "= agreed is not available with a total order yet: set all-nodes = on");
         }
 
         Require(MaxMessageBytes is > 0 and <= MaxMessageBytesLimit, "max-message-bytes", $"must be from 1 to {MaxMessageBytesLimit}, is {MaxMessageBytes}");

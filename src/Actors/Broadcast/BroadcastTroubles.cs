@@ -8,6 +8,25 @@ internal static class BroadcastTroubles
     public static string NotJoined(GroupId group, NodeId self) =>
         $"{self} hears nothing of broadcast group '{group}', because it is not a member: run 'actors join {self} --broadcast {group}'";
 
+    public static string NotJoinedByItself(GroupId group, NodeId self, int members) => members < BroadcastSettings.MaxMembers
+        ? $"{self} hears nothing of broadcast group '{group}' until it has joined, which it does by itself unless it leaves the cluster: "
+            + "start the nodes that are down, with all-nodes for this group"
+        : $"{self} hears nothing of broadcast group '{group}', which is full with {members} members: decommission the nodes that are "
+            + "gone, or use a group with a total order";
+
+    public static string OtherOrderer(GroupId group, NodeId other) =>
+        $"broadcast group '{group}' has a log here, but not on {other}, so the two do not hear each other: give {other} the same settings";
+
+    /// <summary>The advice for a group whose fixed members are not the nodes of the cluster. It fits code and HOCON.</summary>
+    public static string ChangeMembers(BroadcastSettings group)
+    {
+        var spec = group.Spec;
+        var needsNames = spec.IsByzantine || spec.IsPlumtree || spec.Reliability is Reliability.BestEffort;
+        return needsNames
+            ? $"change the members on all nodes (Members in AddBroadcast, or actors.broadcast.{group.Id}.members)"
+            : $"roll out AllNodes = true in AddBroadcast (actors.broadcast.{group.Id}.all-nodes = on), or other members";
+    }
+
     public static string NotBootstrapped(GroupId group, IEnumerable<NodeId> members) =>
         $"broadcast group '{group}' cannot deliver until it runs on all of {string.Join(", ", members)}";
 

@@ -38,7 +38,9 @@ internal sealed class DeliveredLog(int kept, ParticipantId member, long run)
     public void Add(Listen request)
     {
         var after = request.After ?? Last;
-        var isOfOtherRun = after > Last || (request.Run != 0 && request.Run != run);
+        if (request.Run != 0)
+            after += request.Run - run;     // only the sum of a cursor's parts counts
+        var isOfOtherRun = after < 0 || after > Last;
         if (isOfOtherRun || after < CompleteAfter)
         {
             if (!request.ReportsGaps)

@@ -25,6 +25,7 @@ internal sealed class LogParticipant : Participant
     private readonly List<Listen> _ahead = [];          // listeners that resume at a place that this member has not reached
     private bool _isReadingEnd;
     private IDisposable? _following;
+    private TimeSpan _followedAt;       // when the subscription began, or last brought entries
 
     public LogParticipant(BroadcastEnvironment environment, BroadcastSettings settings, Lives lives) : base(environment, settings, lives)
     {
@@ -32,8 +33,11 @@ internal sealed class LogParticipant : Participant
             ?? throw new ArgumentException($"broadcast group '{settings.Id}' needs a replicated log for its order, and this node has none");
     }
 
-    // The members are fixed. They never meet, so the incarnations of the others are unknown.
-    protected override BroadcastView KnownView => new(1, [.. Settings.Members.Select(node => node == Id.Node ? Id : new ParticipantId(node, 0))], true);
+    // The members never meet, so the incarnations of the others are unknown.
+    protected override BroadcastView KnownView =>
+        new(1, [.. MemberNodes.Select(node => node == Id.Node ? Id : new ParticipantId(node, 0))], IsWhole: true);
+
+    private IReadOnlyList<NodeId> MemberNodes => Settings.AllNodes && Environment.ClusterNodes is { } nodes ? nodes() : Settings.Members;
 
     // Does not call the base: members need not know each other.
     protected override void PreStart()
@@ -46,6 +50,7 @@ internal sealed class LogParticipant : Participant
     protected override void PostStop()
     {
         _following?.Dispose();
+        Environment.Troubles[Settings.Id] = null;
         base.PostStop();
     }
 
@@ -75,7 +80,15 @@ internal sealed class LogParticipant : Participant
     {
     }
 
-    protected override void OnMessage(Peer peer, BroadcastMessage message) => Refuse("not of this group's order", message.GetType().Name);
+    protected override void OnMessage(Peer peer, BroadcastMessage message)
+    {
+        Refuse("not of this group's order", message.GetType().Name);
+        var trouble = BroadcastTroubles.OtherOrderer(Settings.Id, peer.Node);
+        if (!Timers.IsTimerActive(TroubleEnded.Instance))
+            Log.Warning("{0}", trouble);
+        Environment.Troubles[Settings.Id] = trouble;
+        Timers.StartSingleTimer(TroubleEnded.Instance, TroubleEnded.Instance, 10 * Settings.DigestInterval);
+    }
 
     protected override void OnOther(object message)
     {
@@ -87,6 +100,7 @@ internal sealed class LogParticipant : Participant
             case EndRead m: OnEndRead(m); break;
             case ReadTick: Read(); ReadEnd(); break;
             case OrderAgain: Order(); break;
+            case TroubleEnded: Environment.Troubles[Settings.Id] = null; break;
             default: Unhandled(message); break;
         }
     }
@@ -148,6 +162,7 @@ internal sealed class LogParticipant : Participant
     {
         var self = Self;
         _following?.Dispose();
+        _followedAt = Now;
         _following = _orderer.Follow(entries => self.Tell(entries, ActorRefs.NoSender));
     }
 
@@ -162,6 +177,7 @@ internal sealed class LogParticipant : Participant
 
     private void OnOrdered(OrderedEntries m)
     {
+        _followedAt = Now;
         if (m.First > _place + 1)
             Read();
         else
@@ -178,14 +194,14 @@ internal sealed class LogParticipant : Participant
         var before = _place;
         foreach (var entries in page.Entries)
             Take(entries);
-        if (_place == before)
-        {
+        if (_place >= page.Last)
             BeUpToDate();
+        if (_place == before)
             return;
-        }
 
-        // The subscription should have brought these entries. So this node's replica was restarted: subscribe again.
-        Follow();
+        // A subscription that is silent while entries come has ended with its replica.
+        if (Now - _followedAt >= Settings.DigestInterval)
+            Follow();
         Read();
     }
 
@@ -228,17 +244,22 @@ internal sealed class LogParticipant : Participant
     {
         var missed = forgotten - _place;
         _place = forgotten;
+        if (_isUpToDate)
+            GiveUpPending();        // own messages may be among the missed ones
         Miss(Id, forgotten, missed, at: forgotten);
         ResumeListeners();
     }
 
     private void Take(OrderedEntries m)
     {
-        RequireLatest(new ParticipantId(m.Node, m.Incarnation));
+        var origin = new ParticipantId(m.Node, m.Incarnation);
+        RequireLatest(origin);
+        if (origin == Id && !_isUpToDate)
+            BeUpToDate();       // a caller that listens and then broadcasts must get its message
         for (var i = (int)Math.Max(0, _place + 1 - m.First); i < m.Entries.Count; i++)
         {
             _place = m.First + i;
-            var id = new MessageId(new ParticipantId(m.Node, m.Incarnation), m.FirstNumber + i);
+            var id = new MessageId(origin, m.FirstNumber + i);
             Deliver(new Item(id, [], m.Entries[i]));
             ResumeListeners();
         }
@@ -253,6 +274,11 @@ internal sealed class LogParticipant : Participant
     private sealed class ReadTick : INoSerializationVerificationNeeded
     {
         public static readonly ReadTick Instance = new();
+    }
+
+    private sealed class TroubleEnded : INoSerializationVerificationNeeded
+    {
+        public static readonly TroubleEnded Instance = new();
     }
 
     private sealed class OrderAgain : INoSerializationVerificationNeeded

@@ -200,6 +200,9 @@ internal sealed record MoveMembers(
     IReadOnlyList<NodeId> Leaving, IReadOnlyList<NodeId> Dead, IReadOnlyList<NodeId> Candidates, Action<string> Done)
     : INoSerializationVerificationNeeded;
 
+/// <summary>Local → participant: a listener has read all deliveries and ended, as it does before a graceful shutdown.</summary>
+internal sealed record ListenerDone : INoSerializationVerificationNeeded;
+
 /// <summary>Local → participant: asks for the members.</summary>
 internal sealed record AskMembers(Action<BroadcastView> Answer) : INoSerializationVerificationNeeded;
 

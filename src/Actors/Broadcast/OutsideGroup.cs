@@ -10,12 +10,12 @@ internal sealed class OutsideGroup(BroadcastSettings settings, NodeId self) : IB
     /// <summary>One line that says where to turn to.</summary>
     public string Refusal =>
         $"{self} is not a member of broadcast group '{settings.Id}', which has the fixed members {string.Join(", ", settings.Members)}"
-        + $": turn to one of them, or set actors.broadcast.{settings.Id}.members on all nodes";
+        + $": turn to one of them, or {BroadcastTroubles.ChangeMembers(settings)}";
 
     /// <summary>One line for the operator of this node.</summary>
     public string Trouble =>
-        $"{self} hears nothing of broadcast group '{settings.Id}', which has the fixed members {string.Join(", ", settings.Members)}: add "
-        + $"it to the group's members on all nodes (Members in AddBroadcast, or actors.broadcast.{settings.Id}.members)";
+        $"{self} hears nothing of broadcast group '{settings.Id}', which has the fixed members {string.Join(", ", settings.Members)}: "
+        + BroadcastTroubles.ChangeMembers(settings);
 
     public Task<(BroadcastResult Result, MessageId Id)> BroadcastAsync(ReadOnlyMemory<byte> payload) =>
         Task.FromResult((BroadcastResult.NotAMember, default(MessageId)));

@@ -12,12 +12,16 @@ internal abstract partial class Participant
 {
     private const string Moving = "the members are being replaced";
     private const int MissedGreetings = 3;      // after so many, a candidate is not taken in
+    private const int AnySize = 1;              // as a goal: no leaving member needs a replacement, and two members are allowed
 
     private MoveMembers? _nextMove;             // waits for the change that is under way
 
+    /// <summary>In a group of all nodes, each incarnation writes itself into the view. So no member that is down holds it up.</summary>
+    private bool MustJoin => Settings.AllNodes && !Counts;
+
     private void OnMoveMembers(MoveMembers m)
     {
-        if (!MayNeedStep(m))
+        if (!MayNeedStep(m) && !MustJoin)
         {
             m.Done("");
         }
@@ -49,16 +53,41 @@ internal abstract partial class Participant
         if (View is { } own && (own.Number == held?.Number ? !own.Members.SequenceEqual(held.Members) : own.Number > (held?.Number ?? 0)))
             return (IsMember ? own with { Number = own.Number + 1, IsFounding = false } : null, "");
 
+        if (MustJoin && !m.Leaving.Contains(Id.Node) && Joined(held, m) is { } joined)
+            return (joined, "");
+
         var nodes = held?.Nodes ?? Settings.Members;
         var hasLeaving = nodes.Any(m.Leaving.Contains);
         var free = Free(nodes, m).Where(node => hasLeaving || Runs(node)).ToList();
         if (free.Count == 0 && nodes.All(m.Leaving.Contains))
             return (null, "all members leave, and no node can replace them: start another node");
         var goal = held is { Goal: > 0 } ? held.Goal : nodes.Count;
+        if (Settings.AllNodes)
+            goal = AnySize;
         var (next, refusal) = held is null || held.Members.All(member => m.Dead.Contains(member.Node) || IsOver(member))
             ? hasLeaving ? FoundedWithout(held, [.. nodes.Except(m.Dead)], free, goal) : (null, "")
             : Counts && held.Number == View!.Number ? Step(held with { Goal = goal }, m, free) : (null, "");
-        return (next is not null && next.Members.Count != goal ? next with { Goal = goal } : next, refusal);
+        if (next is null || Settings.AllNodes)
+            return (next, refusal);
+        return (next.Members.Count != goal ? next with { Goal = goal } : next, refusal);
+    }
+
+    /// <summary>The view with this incarnation. Null while it cannot join.</summary>
+    private GroupView? Joined(GroupView? held, MoveMembers m)
+    {
+        if (held is null)
+        {
+            var running = Nodes.Except(m.Leaving).Where(Answers).Select(LifeOf).OfType<ParticipantId>();
+            return GroupView.Found(1, running.Take(BroadcastSettings.MaxMembers));
+        }
+
+        if (held.Members.Contains(Id))
+            return held;
+        var isFull = !held.Has(Id.Node) && held.Members.Count >= BroadcastSettings.MaxMembers;
+        var awaitsState = TakesState && View is null;       // only a member that answers can give it
+        if (isFull || awaitsState)
+            return null;
+        return (held with { Goal = AnySize }).Mended([Id], [], isWhole: false, Settings.Spec, out _);
     }
 
     private (GroupView? Next, string Refusal) Step(GroupView view, MoveMembers m, List<NodeId> free)
@@ -66,6 +95,8 @@ internal abstract partial class Participant
         var dead = view.Nodes.Where(m.Dead.Contains).ToList();
         var leaving = dead.Count > 0 ? dead : [.. Members.Where(m.Leaving.Contains).Take(1)];
         var restarted = Heard.Except(view.Members).Where(life => !dead.Contains(life.Node)).ToList();
+        if (Settings.AllNodes)
+            restarted.RemoveAll(life => !m.Leaving.Contains(life.Node));        // it joins by itself, unless a rollback has made it fixed
         if (dead.Count + restarted.Count == 0 && !IsWhole)
             return (null, $"the members {string.Join(", ", Members)} must all be up, and exchange their messages");
 

@@ -140,6 +140,7 @@ internal abstract partial class Participant
         OnView(before);
         if (IsMember && !wasMember && !(view.IsFounding && Counts) && TakesState)
             NeedState(null);
+        SendEarlyBroadcasts();
     }
 
     private Peer PeerOf(ParticipantId member, bool isNew)

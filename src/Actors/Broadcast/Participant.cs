@@ -228,9 +228,12 @@ internal abstract partial class Participant : ParticipantBase
     /// founder is still running.
     /// </summary>
     private ParticipantId[] Founding() =>
-        !ViewsChange && Peers.All(p => p.Met) && (View is null || (Settings.Spec.IsUniform && View.Members.All(IsOver)))
+        !ViewsChange && Peers.All(p => p.Met) && (View is null || (Settings.Spec.IsUniform && View.Members.All(HasEnded)))
             ? Heard
             : [];
+
+    // After a change of the settings, the view may name a node that is no longer a member.
+    private bool HasEnded(ParticipantId founder) => !Members.Contains(founder.Node) || IsOver(founder);
 
     /// <summary>
     /// Greets a node. A node that is not a member leaves its view out, unless <paramref name="tells"/> is set: the view may have ended, and would then keep
@@ -268,18 +271,21 @@ internal abstract partial class Participant : ParticipantBase
         if (_lacksState)
             NeedState(null);
         ForgetGiving();
+        Early.RefuseOverdue(Now);
         Environment.Troubles[Settings.Id] = FindTrouble();
     }
 
     private string? FindTrouble()
     {
+        if (IsOutside && Settings.AllNodes)
+            return BroadcastTroubles.NotJoinedByItself(Settings.Id, Id.Node, Founders.Count);
         if (IsOutside && (View is not null || !Settings.Members.Contains(Id.Node)))
             return BroadcastTroubles.NotJoined(Settings.Id, Id.Node);
         if (View is null)
             return ViewsChange || Settings.Spec.NeedsMajority ? BroadcastTroubles.NotBootstrapped(Settings.Id, Members) : null;
         if (!Settings.Spec.NeedsMajority)
             return null;
-        List<NodeId> counting = [.. Founders.Where(founder => !IsOver(founder)).Select(founder => founder.Node)];
+        List<NodeId> counting = [.. Founders.Where(founder => !HasEnded(founder)).Select(founder => founder.Node)];
         List<NodeId> silent = [.. Peers.Where(peer => peer.IsSuspected).Select(peer => peer.Node).Intersect(counting)];
         return BroadcastTroubles.OfMajority(Settings, Members, counting, silent);
     }

@@ -20,7 +20,9 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
         Id = new ParticipantId(environment.Node, lives.Next());
         Random = new Random(environment.Seed);
         Log = Context.GetLogger();
-        Deliveries = new DeliveredLog(settings.DeliveredKept, Id, run: settings.Spec.OrderedBy is Orderer.Log ? 0 : Id.Incarnation);
+        var run = settings.Spec.OrderedBy is Orderer.Log ? 0 : BroadcastCursor.RunOf(Id.Incarnation);
+        Deliveries = new DeliveredLog(settings.DeliveredKept, Id, run);
+        Early = new EarlyBroadcasts(settings);
         _startedAt = Now;
         _groupTag = new KeyValuePair<string, object?>("group", settings.Id.Value);
         BroadcastMetrics.Begin(_groupTag);
@@ -46,13 +48,19 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
 
     protected DeliveredLog Deliveries { get; }
 
+    protected EarlyBroadcasts Early { get; }
+
     /// <summary>The members, as this participant knows them.</summary>
     protected abstract BroadcastView KnownView { get; }
 
     /// <summary>True while this node is not a member, and so must not broadcast.</summary>
     protected virtual bool IsOutside => false;
 
-    protected override void PostStop() => GiveUpPending();
+    protected override void PostStop()
+    {
+        GiveUpPending();
+        Early.RefuseAll();
+    }
 
     protected override void PreRestart(Exception reason, object message)
     {
@@ -66,7 +74,9 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
         {
             case BroadcastRequest m: OnRequest(m); break;
             case Listen m: OnListen(m); break;
+            case ListenerDone: OnListenerDone(); break;
             case AskMembers m: m.Answer(KnownView); break;
+            case ChangeMembers m when Settings.AllNodes: m.Done($"'{Settings.Id}' has all nodes: start or decommission the node"); break;
             case ChangeMembers m when Settings.MayJoin is null: m.Done($"the members of '{Settings.Id}' are fixed: it is not configured with views = agreed"); break;
             case FlushNow: OnFlushNow(); break;
             default: Handle(message); break;
@@ -85,6 +95,18 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
 
     /// <summary>Adds a listener.</summary>
     protected virtual void OnListen(Listen m) => Deliveries.Add(m);
+
+    /// <summary>See <see cref="ListenerDone"/>.</summary>
+    protected virtual void OnListenerDone()
+    {
+    }
+
+    /// <summary>Sends the broadcasts that have waited for this node to join.</summary>
+    protected void SendEarlyBroadcasts()
+    {
+        while (!IsOutside && Early.TakeNext() is { } request)
+            OnRequest(request);
+    }
 
     /// <summary>Plans a flush. All messages that queue up until then travel together.</summary>
     protected void QueueFlush(TimeSpan delay)
@@ -172,7 +194,7 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
 
     private void OnRequest(BroadcastRequest m)
     {
-        if (IsOutside)
+        if (IsOutside && !Settings.AllNodes)
         {
             Refuse("not a member", Id);
             m.Done(BroadcastResult.NotAMember, default);
@@ -183,6 +205,12 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
         {
             Refuse("too long", m.Payload.Length);
             m.Done(BroadcastResult.TooLong, default);
+            return;
+        }
+
+        if (IsOutside)
+        {
+            Early.Add(m, Now);
             return;
         }
 

@@ -114,6 +114,13 @@ internal sealed partial class SpreadParticipant
         SendToAll(DigestNow(asks: false));
     }
 
+    // The others then forget what the application has read, so that the next run of this member does not deliver it again.
+    protected override void OnListenerDone()
+    {
+        if (!IsBestEffort)
+            SendToAll(DigestNow(asks: false));
+    }
+
     private void OnDigest(Peer peer, Digest m)
     {
         Take(peer, m.Extents);

@@ -267,7 +267,7 @@ internal sealed class ClusterNode : IGroupHost
         (Broadcast, BroadcastMoves) = (handle, new BroadcastMoves(handle, Time));
         if (Root is { } root && groups.Any(group => group.MayJoin is not null))
             Jobs.Repeat("move broadcast groups", TimeSpan.FromSeconds(1), _ => root.Decommissions.MoveBroadcastAsync(_parts.Log));
-        foreach (var group in Root is { Settings.IsOpen: true } ? groups : [])
+        foreach (var group in Root is { Settings.IsOpen: true } ? groups.Where(group => !group.AllNodes) : [])
         {
             var founders = new BroadcastFounders(handle, Root!.Local, Root.Settings.InitialNodes, Time, _parts.Log);
             Jobs.Start($"begin broadcast group {group.Id}", stop => founders.RunAsync(group, stop));

@@ -114,6 +114,12 @@ public sealed class BroadcastHostingTests : IDisposable
     [InlineData("members = [n1, n4]", "actors.broadcast.news.members = 'n4' is not one of actors.nodes; did you mean n1?")]
     [InlineData("reliability = uniform, ordering = total, views = agreed", "actors: broadcast group 'news': views = agreed is not available with a total order yet")]
     [InlineData("reliability = best-effort, views = agreed", "actors: broadcast group 'news': views = agreed needs at least reliable")]
+    [InlineData("all-nodes = on, members = [n1]", "actors.broadcast.news.members has no effect with all-nodes = on")]
+    [InlineData("all-nodes = on, views = fixed", "actors.broadcast.news.views has no effect with all-nodes = on")]
+    [InlineData("all-nodes = on, ordering = total, ordered-by = sequencer", "actors.broadcast.news.ordered-by must be log")]
+    [InlineData("all-nodes = on, reliability = best-effort", "actors: broadcast group 'news': all-nodes needs at least")]
+    [InlineData("all-nodes = on, dissemination = plumtree", "actors: broadcast group 'news': all-nodes is refused with plumtree")]
+    [InlineData("all-nodes = on, faults = byzantine", "actors: broadcast group 'news': all-nodes is refused with faults = byzantine")]
     [InlineData("views = agred", "actors.broadcast.news.views = agred is not known; did you mean agreed?")]
     [InlineData("ordering = causel", "actors.broadcast.news.ordering = causel is not known; did you mean causal?")]
     [InlineData("windw = 64", "actors.broadcast.news.windw is not a setting; did you mean window?")]
@@ -169,6 +175,19 @@ public sealed class BroadcastHostingTests : IDisposable
 
         Assert.Equal([new NodeId("n1")], settings.BroadcastGroups[0].MayJoin!);
         Assert.Equal(["actors.views"], settings.Groups.Select(group => group.Id.Value));
+    }
+
+    [Theory]
+    [InlineData("all-nodes = on", "actors.views")]
+    [InlineData("all-nodes = on, reliability = uniform, ordering = total", "actors.order.news")]
+    public void A_group_of_all_nodes_gets_a_system_group_for_its_views_or_its_order(string settings, string name)
+    {
+        var config = ConfigurationFactory.ParseString(Good.Replace("SETTINGS", settings, StringComparison.Ordinal));
+
+        var group = Assert.Single(ReplicationOptions.Read(config).Validated().Groups);
+
+        Assert.Equal(name, group.Id.Value);
+        Assert.True(group.HasDefaultMembers);
     }
 
     [Fact]

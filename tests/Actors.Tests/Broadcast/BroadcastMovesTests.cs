@@ -233,7 +233,7 @@ public sealed class BroadcastMovesTests
 
         Assert.Equal([new GroupId("news")], story.Await(() => story.MovesAt(N(4)).AgreedGroupsWithAsync(N(1))));
         Assert.Empty(story.Await(() => story.MovesAt(N(4)).AgreedGroupsWithAsync(N(4))));
-        Assert.Equal([new GroupId("fixed")], story.MovesAt(N(4)).FixedGroupsWith(OpenGroupStory.Keeper));
+        Assert.Equal([new GroupId("fixed")], story.MovesAt(N(4)).FixedGroupsWith(OpenGroupStory.Keeper).Select(group => group.Id));
         Assert.Empty(story.MovesAt(N(4)).FixedGroupsWith(N(1)));
 
         story.Simulation.Node(OpenGroupStory.Keeper).Crash();

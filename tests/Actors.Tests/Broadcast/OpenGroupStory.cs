@@ -174,7 +174,7 @@ internal sealed class OpenGroupStory : IDisposable
         node.Jobs.Repeat("move", TimeSpan.FromSeconds(1), async _ =>
         {
             NodeId[] candidates = [.. _nodes.Skip(1).OrderBy(_ => context.Random.Next())];      // each node prefers other ones
-            Reasons.UnionWith(await moves.RoundAsync(_leaving, _dead, candidates).ConfigureAwait(false));
+            Reasons.UnionWith(await moves.RoundAsync(_leaving, _dead, candidates, holders: []).ConfigureAwait(false));
         });
     }
 }

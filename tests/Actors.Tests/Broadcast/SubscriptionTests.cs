@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.Text;
 using Actors.Broadcast;
+using CsCheck;
 using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.BroadcastTests;
@@ -88,6 +90,41 @@ public sealed class SubscriptionTests
         Assert.Equal("missed 1", Line(gap));
         Assert.NotEqual(before.Cursor.Run, gap.Cursor.Run);
     }
+
+    [Fact]
+    public void A_restarted_member_does_not_repeat_what_its_subscriber_had_read_before_it_ended()
+    {
+        using var story = new BroadcastStory(new BroadcastSpec());
+        story.Group.Checker.MayMiss = true;
+        var subscription = Subscribe(story, BroadcastCursor.Start);
+        story.Broadcast(2);
+        story.Run(0.02);
+        Assert.True(Ends(subscription.MoveNextAsync().AsTask()));
+        Assert.True(Ends(subscription.DisposeAsync().AsTask()));
+        story.Simulation.Node(N(1)).Crash();
+        var sentMeanwhile = story.Broadcast(2);
+        story.Run(10);
+
+        story.Simulation.Node(N(1)).Restart();
+
+        Assert.Equal(["missed 1", sentMeanwhile], Take(story, Subscribe(story, BroadcastCursor.Start), 2).Select(Line));
+
+        bool Ends(Task task)
+        {
+            story.Run(0.02);
+            return task.IsCompletedSuccessfully;
+        }
+    }
+
+    [Fact]
+    public void The_text_of_a_cursor_is_a_number_that_JavaScript_reads_exactly() =>
+        Gen.Select(Gen.Long[1, long.MaxValue], Gen.Long[0, 9_999_999_999]).Sample((incarnation, position) =>
+        {
+            var cursor = new BroadcastCursor(BroadcastCursor.RunOf(incarnation), position);
+
+            Assert.Equal(cursor, BroadcastCursor.Parse($"{cursor}"));
+            Assert.InRange(long.Parse($"{cursor}", CultureInfo.InvariantCulture), position + 1, 1L << 53);
+        });
 
     [Theory]
     [InlineData("")]

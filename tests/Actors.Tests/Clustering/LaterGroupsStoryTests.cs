@@ -126,7 +126,7 @@ public sealed class LaterGroupsStoryTests : IDisposable
     {
         Begin(3, retired);
         RollOut(group);
-        Assert.Contains("name present nodes in actors.broadcast.news.members", Troubles()[0], StringComparison.Ordinal);
+        Assert.Contains("(actors.broadcast.news.all-nodes = on), or other members", Troubles()[0], StringComparison.Ordinal);
 
         RollOut($"{group} \n broadcast.news.members = [x1, x2, x3]");
         ShouldDeliverAtThreeMembers();
@@ -181,7 +181,7 @@ public sealed class LaterGroupsStoryTests : IDisposable
         {
             Groups = [.. _file.Groups.Where(group => !group.HasDefaultMembers).Select(SimSettings.Patient)],
             Keyspaces = _file.Keyspaces,
-            HasAgreedViews = _file.BroadcastGroups.Any(group => group.MayJoin is not null),
+            Broadcast = _file.BroadcastGroups.FirstOrDefault(group => group.MayJoin is not null),
         };
     }
 
@@ -219,8 +219,16 @@ public sealed class LaterGroupsStoryTests : IDisposable
     {
         var members = _cluster.Await(NewsAt(Last).MembersAsync()).Members.Select(member => NewsAt(_cluster[member.Node.Value])).ToList();
         Assert.Equal(3, members.Count);
-        var heard = members.ConvertAll(member => member.ListenAsync().FirstAsync().AsTask());
+        var heard = members.ConvertAll(NextAsync);
         var (_, id) = _cluster.Await(members[^1].BroadcastAsync(new byte[1]));
         Assert.All(_cluster.Await(Task.WhenAll(heard)), delivered => Assert.Equal(id, delivered.Id));
+    }
+
+    // FirstAsync would end the listener on another thread than the simulation's.
+    private static async Task<Delivered> NextAsync(IBroadcastGroup group)
+    {
+        await foreach (var delivered in group.ListenAsync().ConfigureAwait(false))
+            return delivered;
+        throw new InvalidOperationException("the node is not a member");
     }
 }

@@ -20,14 +20,18 @@ internal sealed class BroadcastMoves(BroadcastHandle broadcast, TimeProvider tim
     /// <param name="leaving">The nodes that leave.</param>
     /// <param name="dead">The nodes that are gone for good, also those that have left.</param>
     /// <param name="candidates">The nodes that may replace them, the best first. A group waits if all its free ones are down.</param>
+    /// <param name="holders">The leaving nodes that still hold copies. They run on for a while, so a group of all nodes keeps them.</param>
     /// <returns>One line for each group that waits. Only the members of a group know why it does.</returns>
     public async Task<IReadOnlyList<string>> RoundAsync(
-        IReadOnlyCollection<NodeId> leaving, IReadOnlyCollection<NodeId> dead, IReadOnlyList<NodeId> candidates)
+        IReadOnlyCollection<NodeId> leaving, IReadOnlyCollection<NodeId> dead, IReadOnlyList<NodeId> candidates,
+        IReadOnlyCollection<NodeId> holders)
     {
         var waiting = new List<string>();
         foreach (var group in Groups.Where(group => group.MayJoin is not null && group.Includes(broadcast.Node)))
         {
-            var step = broadcast.MoveAsync(group.Id, [.. leaving], [.. dead], [.. candidates]);
+            var step = group.AllNodes
+                ? broadcast.MoveAsync(group.Id, [.. leaving.Except(holders)], [.. dead], [broadcast.Node])
+                : broadcast.MoveAsync(group.Id, [.. leaving], [.. dead], [.. candidates]);
             if (await AnswerAsync(step, otherwise: "its participant does not answer").ConfigureAwait(false) is { Length: > 0 } reason)
                 waiting.Add($"broadcast group '{group.Id}': {reason}");
         }
@@ -50,8 +54,8 @@ internal sealed class BroadcastMoves(BroadcastHandle broadcast, TimeProvider tim
     }
 
     /// <summary>The groups with fixed members that have a node. They cannot move.</summary>
-    public IReadOnlyList<GroupId> FixedGroupsWith(NodeId node) =>
-        [.. Groups.Where(group => group.MayJoin is null && group.Members.Contains(node)).Select(group => group.Id)];
+    public IReadOnlyList<BroadcastSettings> FixedGroupsWith(NodeId node) =>
+        [.. Groups.Where(group => group.HasFixedMembers && group.Members.Contains(node))];
 
     private async Task<IReadOnlyList<NodeId>> MembersAsync(BroadcastSettings group)
     {

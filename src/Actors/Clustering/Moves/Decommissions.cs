@@ -1,3 +1,4 @@
+using Actors.Broadcast;
 using Actors.Membership;
 using Actors.Replication.Operations;
 using Akka.Event;
@@ -105,8 +106,9 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
 
         // A member with an old copy may have taken a node in after its decommission. In an old copy, a removed name may be in use again.
         var dead = copy.Nodes.Values.Where(node => node.State is NodeState.Removed ? root.Local.IsCurrent : node.IsDead);
+        List<NodeId> holders = [.. draining.Where(node => copy.Groups.Values.Any(group => group.Nodes.Contains(node)))];
         var waits = !copy.Cluster.IsSettled ? [] : await broadcast()!.RoundAsync(
-            draining, [.. dead.Select(node => node.Name)], [.. copy.Usable.Select(node => node.Name)]).ConfigureAwait(false);
+            draining, [.. dead.Select(node => node.Name)], [.. copy.Usable.Select(node => node.Name)], holders).ConfigureAwait(false);
         waits = draining.Count > 0 ? waits : [];
         foreach (var line in waits.Except(_broadcastWaits))
             log.Info("a decommission waits for {0}", line);
@@ -125,7 +127,7 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
         foreach (var node in leaving)
         {
             if (broadcast()?.FixedGroupsWith(node) is [var group, ..])
-                return $"{node} is a fixed member of broadcast group '{group}': first change actors.broadcast.{group}.members";
+                return $"{node} is a fixed member of broadcast group '{group.Id}': first {BroadcastTroubles.ChangeMembers(group)}";
         }
 
         List<NodeId> usable = [.. copy.Usable.Select(node => node.Name)];

@@ -21,11 +21,14 @@ internal static class GoneMembers
         : $"actors.groups.{group.Id.Name}.members");
 
     /// <summary>Null unless a fixed member is gone.</summary>
-    public static Trouble? TroubleOf(BroadcastSettings group, RootCopy copy) => group.MayJoin is null && group.Members.Any(copy.IsGone)
+    public static Trouble? TroubleOf(BroadcastSettings group, RootCopy copy) => group.HasFixedMembers && group.Members.Any(copy.IsGone)
         ? new Trouble(group.Id, TroubleKind.NotBegun, $"broadcast group {group.Id} "
-            + Advice(group.Members, copy, $"actors.broadcast.{group.Id}.members, which is initial-nodes by default"))
+            + $"{Gone(group.Members, copy)}: {BroadcastTroubles.ChangeMembers(group)}")
         : null;
 
     private static string Advice(IEnumerable<NodeId> members, RootCopy copy, string setting) =>
-        $"has members that have left the cluster ({string.Join(", ", members.Where(copy.IsGone))}): name present nodes in {setting}";
+        $"{Gone(members, copy)}: name present nodes in {setting}";
+
+    private static string Gone(IEnumerable<NodeId> members, RootCopy copy) =>
+        $"has members that have left the cluster ({string.Join(", ", members.Where(copy.IsGone))})";
 }

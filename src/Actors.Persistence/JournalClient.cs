@@ -367,7 +367,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
             parts.Write(command);
         }
 
-        var reply = await AskAsync(left => group.SubmitAsync(command.Memory, timeout: left), isRead: false).ConfigureAwait(false);
+        var reply = await AskAsync(left => group.SubmitOwnedAsync(command.Memory, timeout: left), isRead: false).ConfigureAwait(false);
         Batches.SyncsSlowly = reply.SyncsSlowly;
         return reply.Payload;
     }

@@ -62,6 +62,6 @@ internal sealed class Inbox(IStore store, string receiver)
         result.Int64(message.First);
         result.Byte((byte)kind);
         result.Block(reply.Span);
-        writes.Put(Table.Log, DeliveryKeys.Result(receiver, origin, message.Last), result.ToArray());
+        writes.PutOwned(Table.Log, DeliveryKeys.Result(receiver, origin, message.Last), result.ToArray());
     }
 }

@@ -74,7 +74,7 @@ internal sealed class Outbox
     /// <summary>Adds a message or one of its chunks.</summary>
     public void Add(long sequence, ItemFlags flags, ReadOnlyMemory<byte> payload)
     {
-        _writes.Put(Table.Log, DeliveryKeys.Outgoing(_origin, sequence), (byte[])[(byte)flags, .. payload.Span]);
+        _writes.PutOwned(Table.Log, DeliveryKeys.Outgoing(_origin, sequence), (byte[])[(byte)flags, .. payload.Span]);
         (Last, _hasMessages) = (sequence, true);
     }
 

@@ -62,7 +62,9 @@ public sealed class ReliableDelivery
         ArgumentNullException.ThrowIfNull(codec);
         if (SystemPeers.Parse(receiver) is null)
             throw new ArgumentException($"delivery: '{receiver}' is not the path of an actor, such as akka.tcp://shop@10.0.0.2:4051/user/orders");
-        return _system.ActorOf(DeliverySender.Props(new NodeId(origin), receiver, codec, (settings ?? new DeliverySettings()).Validated(), _environment), origin);
+        var validated = (settings ?? new DeliverySettings()).Validated();
+        var actor = _system.ActorOf(DeliverySender.Props(new NodeId(origin), receiver, codec, validated, _environment), origin);
+        return new SenderRef((IInternalActorRef)actor);
     }
 
     /// <summary>A name for <see cref="Sender"/> that differs in each process: <paramref name="name"/> with a suffix.</summary>

@@ -19,16 +19,14 @@ internal sealed class ReplyRef(IActorRef receiver, IActorRefProvider provider, A
     // Nothing tells a consumer when its reply is stored or sent, so its buffers are its own again when Tell returns.
     private static object Copy(object reply) => reply switch
     {
-        byte[] bytes => bytes.Clone(),
         Processed { Writes: { } writes } m => new Processed(CopyOf(writes), m.Reply is null ? null : Copy(m.Reply)),
-        _ => reply,
+        _ => MessageBytes.Copy(reply),
     };
 
     private static WriteSet CopyOf(WriteSet writes)
     {
         var copy = new WriteSet();
-        foreach (var operation in writes.Operations)
-            copy.Add(operation with { Key = operation.Key.ToArray(), Value = operation.Value.ToArray() });
+        copy.Append(writes);
         return copy;
     }
 }

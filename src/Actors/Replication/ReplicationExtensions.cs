@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 
 namespace Actors.Replication;
@@ -24,7 +25,7 @@ public static class ReplicationExtensions
     public static Task<GroupReply> SubmitAsync(
         this IReplicatedGroup group, ReadOnlyMemory<byte> command, CancellationToken cancellation, ReadOnlyMemory<byte> token = default,
         TimeSpan? timeout = null) =>
-        Cancellable.RunAsync(() => group.SubmitAsync(command.ToArray(), token.ToArray(), timeout), cancellation);
+        Cancellable.RunAsync(() => group.SubmitOwnedAsync(command.ToArray(), token.ToArray(), timeout), cancellation);
 
     /// <inheritdoc cref="IReplicatedGroup.QueryAsync"/>
     public static Task<GroupReply> QueryAsync(
@@ -43,4 +44,9 @@ public static class ReplicationExtensions
     public static IAsyncEnumerable<KeyspaceChange> WatchAsync(
         this IKeyspace keyspace, string prefix, string? after = null, CancellationToken cancellation = default) =>
         keyspace.WatchAsync(KeyValueText.Bytes(prefix), after, cancellation);
+
+    /// <summary>Submits a command without a copy, so its bytes must never change. The token is still copied.</summary>
+    internal static Task<GroupReply> SubmitOwnedAsync(
+        this IReplicatedGroup group, ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+        group is GroupHandle handle ? handle.SubmitOwnedAsync(command, token, timeout) : group.SubmitAsync(command, token, timeout);
 }

@@ -108,7 +108,7 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
         => (await new KeyspaceWatch(this, prefix).PresentAsync(cancellation).ConfigureAwait(false)).Write(Name);
 
     public IAsyncEnumerable<KeyspaceChange> WatchAsync(ReadOnlyMemory<byte> prefix, string? after = null, CancellationToken cancellation = default)
-        => new KeyspaceWatch(this, prefix).RunAsync(after, cancellation);
+        => new KeyspaceWatch(this, prefix.ToArray()).RunAsync(after, cancellation);
 
     public async Task SplitAsync(GroupId shard, CancellationToken cancellation = default)
         => await SplitAtAsync(shard, await MiddleOfAsync(shard).ConfigureAwait(false), cancellation).ConfigureAwait(false);
@@ -318,7 +318,7 @@ internal sealed class ShardKeyGroup(Keyspace keyspace, byte[] place, byte[] spac
     public GroupId Id => new(keyspace.Name);
 
     public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
-        => keyspace.SendAsync(place, timeout, (group, left) => group.SubmitAsync(ShardRequest.In(space, command.Span), token, left));
+        => keyspace.SendAsync(place, timeout, (group, left) => group.SubmitOwnedAsync(ShardRequest.In(space, command.Span), token, left));
 
     public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
         => keyspace.SendAsync(place, timeout, (group, left) => group.QueryAsync(ShardRequest.In(space, query.Span), mode, left));

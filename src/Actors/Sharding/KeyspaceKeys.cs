@@ -18,7 +18,7 @@ internal sealed class KeyspaceKeys(Keyspace keyspace) : IReplicatedGroup, IHasSh
         if (steps is not null && Refusal(steps) is { } refused)
             return Task.FromResult(refused);
         var key = steps is null ? KeyValueCodec.ReadCommand(command.Span).Key : steps[0].Key.Span;
-        return SendAsync(key, command, timeout, (group, request, left) => group.SubmitAsync(request, token, left));
+        return SendAsync(key, command, timeout, (group, request, left) => group.SubmitOwnedAsync(request, token, left));
     }
 
     public byte[] ShardKeyOf(ReadOnlySpan<byte> key) => (ShardKey.TryGet(key, keyspace.Order.Parts, out var part) ? part : key).ToArray();

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 namespace Actors.Storage;
 
 /// <summary>Puts and deletes that take effect together, in the order in which they were added.</summary>
+/// <remarks>It copies keys and values, so the caller may reuse their memory at once.</remarks>
 public sealed class WriteSet
 {
     /// <summary>What one operation does.</summary>
@@ -41,13 +42,14 @@ public sealed class WriteSet
     public long Bytes { get; private set; }
 
     /// <summary>Sets <paramref name="key"/> to <paramref name="value"/>.</summary>
-    public void Put(Table table, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) => Add(new Operation(Kind.Put, table, key, value));
+    public void Put(Table table, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) => PutOwned(table, key.ToArray(), value.ToArray());
 
     /// <summary>Removes <paramref name="key"/>.</summary>
-    public void Delete(Table table, ReadOnlyMemory<byte> key) => Add(new Operation(Kind.Delete, table, key, default));
+    public void Delete(Table table, ReadOnlyMemory<byte> key) => DeleteOwned(table, key.ToArray());
 
     /// <summary>Removes every key from <paramref name="from"/> (inclusive) to <paramref name="to"/> (exclusive).</summary>
-    public void DeleteRange(Table table, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => Add(new Operation(Kind.DeleteRange, table, from, to));
+    public void DeleteRange(Table table, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) =>
+        Add(new Operation(Kind.DeleteRange, table, from.ToArray(), to.ToArray()));
 
     /// <summary>Adds all operations of <paramref name="other"/> after these.</summary>
     public void Append(WriteSet other)
@@ -63,6 +65,13 @@ public sealed class WriteSet
         _operations.Clear();
         Bytes = 0;
     }
+
+    /// <summary>As <see cref="Put"/> without a copy, for bytes that never change.</summary>
+    internal void PutOwned(Table table, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) =>
+        Add(new Operation(Kind.Put, table, key, value));
+
+    /// <summary>As <see cref="Delete"/> without a copy, for bytes that never change.</summary>
+    internal void DeleteOwned(Table table, ReadOnlyMemory<byte> key) => Add(new Operation(Kind.Delete, table, key, default));
 
     /// <summary>Adds the operations of <paramref name="other"/> in the order of their keys, as far as their effect is the same.</summary>
     internal void AppendSorted(WriteSet other)

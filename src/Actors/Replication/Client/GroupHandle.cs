@@ -48,13 +48,16 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
             throw new OperationFailedException(Outcome.Unavailable, SystemHasEnded);
     }
 
-    public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
+    // The log and the messages to other replicas keep the bytes after the call has ended.
+    public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+        SubmitOwnedAsync(command.ToArray(), token, timeout);
+
+    /// <inheritdoc cref="ReplicationExtensions.SubmitOwnedAsync"/>
+    public Task<GroupReply> SubmitOwnedAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token, TimeSpan? timeout)
     {
         var done = NewRequest();
         var span = UntracedWork.IsRunning ? null : Tracing.StartClient(id);
-
-        // The log and the messages to other replicas keep these bytes after the call has ended.
-        client(new Submit(command.ToArray(), token.ToArray(), timeout, Complete) { Trace = span?.Context ?? default });
+        client(new Submit(command, token.ToArray(), timeout, Complete) { Trace = span?.Context ?? default });
         return done.Task;
 
         void Complete(GroupReply reply)
@@ -82,7 +85,7 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
         if (after is { } index)
             await RequireReachedAsync(index, cancellation).ConfigureAwait(false);
         var buffer = new WatchBuffer(WatchBytes, continuesAtOnce: Continuations is TaskCreationOptions.None);
-        replica(new Subscribe(prefix, after, buffer) { WithPositions = withPositions, IsConfirmed = after is not null });
+        replica(new Subscribe(prefix.ToArray(), after, buffer) { WithPositions = withPositions, IsConfirmed = after is not null });
         RequireRunning();
         using var atEnd = Ended.Register(() => buffer.TryComplete());
         try

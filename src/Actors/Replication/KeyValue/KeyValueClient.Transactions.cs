@@ -21,7 +21,7 @@ public sealed partial class KeyValueClient
     {
         ArgumentNullException.ThrowIfNull(transaction);
         var reply = KeyValueLimits.Refusal(transaction.Steps)
-            ?? await _group.SubmitAsync(TransactionCodec.Write(transaction.Steps), token, timeout).ConfigureAwait(false);
+            ?? await _group.SubmitOwnedAsync(TransactionCodec.Write(transaction.Steps), token, timeout).ConfigureAwait(false);
         return KeyValueResult.From(reply, Outcome.Unknown, TransactionCodec.Failure, TransactionCodec.ReadReply);
     }
 

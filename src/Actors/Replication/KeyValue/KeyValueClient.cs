@@ -136,7 +136,9 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
         KeyValueResult.From(reply, Outcome.Unknown, r => new WriteResult(r), KeyValueCodec.ReadWriteReply);
 
     private Task<GroupReply> SubmitAsync(in KeyValueCommand command, ReadOnlyMemory<byte> token, TimeSpan? timeout) =>
-        KeyValueLimits.Refusal(command) is { } refused ? Task.FromResult(refused) : _group.SubmitAsync(KeyValueCodec.WriteCommand(command), token, timeout);
+        KeyValueLimits.Refusal(command) is { } refused
+            ? Task.FromResult(refused)
+            : _group.SubmitOwnedAsync(KeyValueCodec.WriteCommand(command), token, timeout);
 
     private Task<GroupReply> QueryAsync(in KeyValueQuery query, ReadMode mode, TimeSpan? timeout) =>
         KeyValueLimits.Refusal(query) is { } refused ? Task.FromResult(refused) : _group.QueryAsync(KeyValueCodec.WriteQuery(query), mode, timeout);

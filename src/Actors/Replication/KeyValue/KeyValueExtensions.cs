@@ -70,7 +70,7 @@ public static class KeyValueExtensions
     public static Task<GetResult> GetRecentAsync(
         this KeyValueClient client, ReadOnlyMemory<byte> key, ReadMode mode, CancellationToken cancellation, long atLeast = 0,
         TimeSpan? maxAge = null, TimeSpan? timeout = null) =>
-        Cancellable.RunAsync(() => client.GetRecentAsync(key, mode, atLeast, maxAge, timeout), cancellation);
+        Cancellable.RunAsync(() => client.GetRecentAsync(key.ToArray(), mode, atLeast, maxAge, timeout), cancellation);
 
     /// <inheritdoc cref="KeyValueClient.CommitAsync"/>
     public static Task<TransactionResult> CommitAsync(

@@ -145,7 +145,7 @@ internal sealed class ReplicatedLog
     {
         var entry = LogEntry.Create(new LogPosition(epoch, Last.Index + 1), LastHash, Math.Max(timestamp, LastTimestamp), draft, _arena.Take(LogEntry.SizeOf(draft)));
         Push(entry);
-        _writes.Put(Table.Log, _keys.Entry(entry.Index), entry.Frame);
+        _writes.PutOwned(Table.Log, _keys.Entry(entry.Index), entry.Frame);
         return entry;
     }
 
@@ -205,7 +205,7 @@ internal sealed class ReplicatedLog
             }
 
             Push(entry);
-            _writes.Put(Table.Log, _keys.Entry(index), entry.Frame);
+            _writes.PutOwned(Table.Log, _keys.Entry(index), entry.Frame);
             appended(entry);
         }
 

@@ -74,7 +74,7 @@ internal sealed class StoredNotes(StateKeys keys, Applier applier)
         _isStored = _marks.Count > 0;
         DeleteRowsBefore(_isStored ? _marks[0].Place.Row : _end.Row, writes);
         if (_isStored)
-            writes.Put(Table.State, keys.Of([]), Head());
+            writes.PutOwned(Table.State, keys.Of([]), Head());
         else
             writes.Delete(Table.State, keys.Of([]));
     }
@@ -82,7 +82,7 @@ internal sealed class StoredNotes(StateKeys keys, Applier applier)
     private void AddRun(WriteSet writes, List<byte[]> rows)
     {
         foreach (var (number, row) in rows.Index())
-            writes.Put(Table.State, KeyOf(_end.Row + number), row);
+            writes.PutOwned(Table.State, KeyOf(_end.Row + number), row);
         _end = new NotePlace(_end.Row + rows.Count, _end.Runs + Math.Sign(rows.Count), _end.Bytes + rows.Sum(row => (long)row.Length));
     }
 

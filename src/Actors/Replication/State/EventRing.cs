@@ -76,7 +76,7 @@ internal sealed class EventRing(int capacity)
         writes.DeleteRange(Table.State, keys.Of([]), keys.End);
         _records.Clear();
         _skipped = Math.Max(_skipped, Math.Min(Latest, _saved));
-        writes.Put(Table.State, keys.Of([]), Head());
+        writes.PutOwned(Table.State, keys.Of([]), Head());
     }
 
     public static int BytesOf(in GroupEvent change) => EventBytes + change.Key.Length + change.Payload.Length;
@@ -108,14 +108,14 @@ internal sealed class EventRing(int capacity)
         }
         else if (Latest > _saved)
         {
-            writes.Put(Table.State, keys.Of(Key(index)), Record(first, (int)bytes));
+            writes.PutOwned(Table.State, keys.Of(Key(index)), Record(first, (int)bytes));
             _records.Enqueue(index);
         }
 
         while (_records.TryPeek(out var oldest) && oldest <= StoredAfter)
             writes.Delete(Table.State, keys.Of(Key(_records.Dequeue())));
         _saved = index;
-        writes.Put(Table.State, keys.Of([]), Head());
+        writes.PutOwned(Table.State, keys.Of([]), Head());
     }
 
     /// <summary>Reads the changes that were stored with the state at <paramref name="index"/>. Starts empty if a program that stores no changes has written the state since.</summary>

@@ -226,7 +226,7 @@ internal sealed class ReplicaStore
             var writes = new WriteSet();
             foreach (var entry in Log.Slice(next, Log.Last.Index, GroupSettings.MaxBatchBytes))
             {
-                writes.Put(Table.Log, Keys.Aside(loss, entry.Index), entry.Frame);
+                writes.PutOwned(Table.Log, Keys.Aside(loss, entry.Index), entry.Frame);
                 next = entry.Index + 1;
             }
 

@@ -98,6 +98,12 @@ internal sealed class BroadcastChecker
 
     public IReadOnlyList<string> DeliveredBy(NodeId node, int life) => MemberOf(node, life).Texts;
 
+    public BroadcastCursor LastCursorOf(NodeId node, int life) => MemberOf(node, life).LastCursor;
+
+    /// <summary>True when the origin of <paramref name="id"/> has broadcast the text, and no other id is known for it.</summary>
+    public bool WasBroadcast(MessageId id, string text) =>
+        _messages.TryGetValue(text, out var message) && message.Node == id.Origin.Node && (message.Id ?? id) == id;
+
     /// <summary>For each message, how long it took from its broadcast to its last delivery so far.</summary>
     public IEnumerable<TimeSpan> SlowestDeliveries => _messages.Values.Where(message => message.Id is not null).Select(message => message.LastDelivery - message.SentAt);
 
@@ -186,6 +192,9 @@ internal sealed class BroadcastChecker
         /// <summary>For each incarnation of a sender, the last number that was delivered.</summary>
         public Dictionary<ParticipantId, long> DeliveredUpTo { get; } = [];
 
+        /// <summary>The place of its latest delivery.</summary>
+        public BroadcastCursor LastCursor { get; private set; }
+
         public bool Has(string text) => _delivered.Contains(text);
 
         /// <summary>True when this incarnation has reported the message as missed, or started after it was sent.</summary>
@@ -197,6 +206,7 @@ internal sealed class BroadcastChecker
 
         public bool OnDelivered(Delivered m)
         {
+            LastCursor = m.Cursor;
             if (m.Missed > 0)
                 OnMissed(m);
             else
@@ -226,7 +236,7 @@ internal sealed class BroadcastChecker
         {
             checker._simulation.Record(node, $"delivers '{text.TrimEnd()}'");
             checker.Deliveries++;
-            if (!checker._messages.TryGetValue(text, out var message) || message.Node != id.Origin.Node || (message.Id is { } known && known != id))
+            if (!checker.WasBroadcast(id, text))
             {
                 checker.Fail(checker._names["3"], $"{this} delivered '{text.TrimEnd()}' as {id}, which no member broadcast");
                 return;
@@ -234,6 +244,7 @@ internal sealed class BroadcastChecker
 
             if (checker._spec.IsByzantine && !checker._bodies.TryAdd(id, text) && checker._bodies[id] != text)
                 checker.Fail(checker._names["consistency"], $"{this} delivered '{text.TrimEnd()}' as {id}, and another member '{checker._bodies[id].TrimEnd()}'");
+            var message = checker._messages[text];
             message.Id = id;
             message.LastDelivery = checker._simulation.Now;
             if (!_delivered.Add(text))

@@ -49,6 +49,7 @@ public static class BroadcastSwarm
         group.Checker.MayMiss = settings.Spec.OrderedBy is Orderer.Log ? settings.DeliveredKept < 10_000 : settings.StabilityTimeout < TimeSpan.FromMinutes(1);
         Watch(simulation, group);
         var views = settings.MayJoin is null ? null : new BroadcastViews(simulation, group, MayRemove(simulation, plan));
+        var listeners = group.Nodes.Select(node => BroadcastListener.Start(simulation, group, node)).ToList();
         var nemesis = new Nemesis(simulation, () => default, null);
         try
         {
@@ -75,6 +76,7 @@ public static class BroadcastSwarm
             if (simulation.World.LongestMailbox > 20_000)
                 simulation.Fail("Memory Is Bounded", $"{simulation.World.LongestMailbox} messages waited for one actor");
             views?.Compete();
+            listeners.ForEach(listener => listener.CatchUp(LivenessLimit));
             return Result(null);
         }
         catch (SimulationFailedException failure)
@@ -226,6 +228,7 @@ public static class BroadcastSwarm
         "a missing message was asked for", "a message was sent again", "a member was told to go on after what is forgotten", "a member asked what another one has",
         "another sequencer went on", "another primary of the log went on", "an order had a gap", "a message followed from another one's", "a member missed what was cut", "a member crashed between the sends of one message",
         "a member took the state of another one", "a group was founded anew", .. BroadcastViews.Sometimes,
+        .. BroadcastListener.Sometimes,
     ];
 
     /// <summary>After all faults have ended, every message that must be delivered is delivered, and nothing else happens.</summary>

@@ -64,6 +64,9 @@ public sealed class SimBroadcast
     /// <summary>The group, as the application on a node has it since the node's last start.</summary>
     internal IBroadcastGroup GroupAt(NodeId node) => _handles[node].Group(_settings.Id);
 
+    /// <inheritdoc cref="BroadcastHandle.GroupWithBuffer"/>
+    internal IBroadcastGroup GroupAt(NodeId node, int buffered) => _handles[node].GroupWithBuffer(_settings.Id, buffered);
+
     /// <inheritdoc cref="BroadcastHandle.TroubleOf"/>
     internal string? TroubleAt(NodeId node) => _handles[node].TroubleOf(_settings.Id);
 

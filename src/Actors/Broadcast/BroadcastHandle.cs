@@ -69,13 +69,18 @@ internal sealed class BroadcastHandle : IBroadcast
         return done.Task;
     }
 
+    /// <summary>A group of this node with a smaller buffer for each reader. A simulation seldom fills the usual one.</summary>
+    public IBroadcastGroup GroupWithBuffer(GroupId id, int buffered) =>
+        new BroadcastGroup(Group(id).Settings, m => Tell(id, m), _environment.Continuations, _environment.Ended) { Buffered = buffered };
+
     private void Tell(GroupId group, object message) => _node.Tell(new ForParticipant(group, message), ActorRefs.NoSender);
 
     private sealed class BroadcastGroup(
         BroadcastSettings settings, Action<object> participant, TaskCreationOptions continuations, CancellationToken ended)
         : IBroadcastGroup
     {
-        private const int Buffered = 10_000;    // how many deliveries a slow reader may be behind
+        /// <summary>How many deliveries a slow reader may be behind.</summary>
+        public int Buffered { get; init; } = Math.Max(10_000, settings.DeliveredKept);
 
         public BroadcastSettings Settings => settings;
 
@@ -136,7 +141,7 @@ internal sealed class BroadcastHandle : IBroadcast
         {
             if (ended.IsCancellationRequested)
                 throw new ObjectDisposedException(null, "the actor system has ended");      // a caller that listens again would spin
-            var channel = Channel.CreateBounded<Delivered>(new BoundedChannelOptions(Math.Max(Buffered, settings.DeliveredKept))
+            var channel = Channel.CreateBounded<Delivered>(new BoundedChannelOptions(Buffered)
             {
                 SingleReader = true,
                 SingleWriter = true,

@@ -15,6 +15,9 @@ internal sealed class DeliveredLog(int kept, ParticipantId member, long run)
     /// <summary>All messages after this position are kept.</summary>
     public long CompleteAfter => Last - _log.Count;
 
+    // With a log, the member's own marker counts the positions before it. A subscriber's gap includes it, so that they count once.
+    private long GapEnd => run == 0 && _log.FirstOrDefault() is { Missed: > 0 } marker ? marker.Position : CompleteAfter;
+
     public void Add(MessageId id, ReadOnlyMemory<byte> payload, long missed = 0)
     {
         var delivered = new Delivered(++Last, id, payload) { Missed = missed, Run = run };
@@ -49,8 +52,8 @@ internal sealed class DeliveredLog(int kept, ParticipantId member, long run)
                 return;
             }
 
-            var missed = isOfOtherRun ? Math.Max(CompleteAfter, 1) : CompleteAfter - after;
-            after = CompleteAfter;
+            var missed = isOfOtherRun ? Math.Max(GapEnd, 1) : GapEnd - after;
+            after = GapEnd;
             if (!request.Listener(new Delivered(after, new MessageId(member, 0), default) { Missed = missed, Run = run }))
                 return;
         }

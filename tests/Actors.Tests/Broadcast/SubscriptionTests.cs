@@ -26,6 +26,25 @@ public sealed class SubscriptionTests
         Assert.Equal([3, 4, 5], items.Select(item => item.Cursor.Position));
     }
 
+    [Fact]
+    public void The_messages_that_a_log_has_forgotten_are_reported_once()
+    {
+        var log = new DeliveredLog(kept: 10, member: default, run: 0);
+        log.GoOnAfter(49);
+        log.Add(id: default, payload: default, missed: 50);
+        List<long> gaps = [];
+
+        log.Add(new Listen(After: 0, Note, (_, _) => Assert.Fail("the subscriber is refused")) { ReportsGaps = true });
+
+        Assert.Equal([50], gaps);
+
+        bool Note(Delivered item)
+        {
+            gaps.Add(item.Missed);
+            return true;
+        }
+    }
+
     [Theory, Gate]
     [InlineData(12_000, 0)]
     [InlineData(21_000, 1_000)]

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Actors.Edge.Fetching;
 using Actors.TestKit;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Actors.Edge.Simulation;
 
@@ -81,37 +80,11 @@ internal sealed class SwarmPhotos(TestKit.Simulation simulation)
         string Send(SimHost host, HttpRequestMessage request)
         {
             string? text = null;
-            host.Process.Begin(async () => text = await ReadAsync(host, request));
+            host.Process.Begin(async () => text = await SimViewer.ReadAsync(host, request));
             until("Every Request Ends", () => text is not null);
             return text!;
         }
     }
 
     private static HttpRequestMessage Request(HttpMethod method, string path) => new(method, $"http://{SwarmSite.Host}{path}");
-
-    private static async Task<string> ReadAsync(SimHost host, HttpRequestMessage request)
-    {
-        using var response = await SimLinks.ServeAsync(request, async context =>
-        {
-            var started = new StartedResponse();
-            context.Features.Set<IHttpResponseFeature>(started);
-            await host.Edge!.ServeViewerAsync(context);
-            await started.RunCallbacksAsync();
-        });
-        return await response.Content.ReadAsStringAsync();
-    }
-
-    /// <summary>A write removes copies when its response starts.</summary>
-    private sealed class StartedResponse : HttpResponseFeature
-    {
-        private readonly Stack<(Func<object, Task> Callback, object State)> _callbacks = [];
-
-        public override void OnStarting(Func<object, Task> callback, object state) => _callbacks.Push((callback, state));
-
-        public async Task RunCallbacksAsync()
-        {
-            foreach (var (callback, state) in _callbacks)
-                await callback(state);
-        }
-    }
 }

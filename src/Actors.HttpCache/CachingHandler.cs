@@ -118,6 +118,8 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                 if (await WaitAsync(context, fetch) is not { } arrived)
                     return;
                 answer = arrived;
+                if (fetch.Withdrawal is { } withdrawal)
+                    await withdrawal;
                 if (joined && fetch.IsSharedError && !options.Harmless.AreAllOutsideKey(context.Request.Headers, answer.Headers))
                 {
                     mayWait = false;
@@ -270,7 +272,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
             foreach (var outdated in Invalidation.By(context.Request.Method, key, context.Response.StatusCode, context.Response.Headers))
             {
                 fetches.Invalidate(outdated);
-                origin.ReportOutdated(outdated);
+                await origin.ReportOutdatedAsync(outdated);
             }
 
             await store.SyncAsync();

@@ -1,4 +1,5 @@
 using Actors.Edge.Simulation;
+using Actors.TestKit;
 
 namespace Actors.Edge.Tests;
 
@@ -71,9 +72,7 @@ public sealed class SecondCopyTests
     public void A_deleted_object_stays_deleted_after_its_404_has_expired_and_after_the_loss_of_its_owner(bool losesNotices)
     {
         using var network = new TestNetwork("second-copy = on, obey-reloads = on", layout: SimEdges.In("eu", "eu"));
-        var edges = network["e1"].Node.Edges.All;
-        var id = network.Distribution.Id;
-        var owned = Targets.Where(target => Fetching.Owners.InOrder(edges, id + target).First().Name == "e1").Take(5).ToList();
+        var owned = OwnedBy(network, "e1").Take(5).ToList();
         Assert.All(owned, target => Assert.Equal("old", network.Get("e1", target)));
         network.Wait(1);
         network.LosesNotices = losesNotices;
@@ -87,6 +86,63 @@ public sealed class SecondCopyTests
         network.Wait(2);
         network.Node("e1").Crash();
         Assert.All(owned, target => Assert.Equal("404", network.Get("e2", target)));
+    }
+
+    [Theory]
+    [InlineData("DELETE", "max-age=60")]
+    [InlineData("GET", "max-age=60")]
+    [InlineData("GET", "no-store")]
+    public void An_owner_that_dies_right_after_it_has_answered_with_a_change_leaves_no_old_copy(string method, string cacheControl)
+    {
+        using var network = WithChangedObject(out var target);
+        network.Origin = (_, answer) => answer.Headers.Add("Cache-Control", cacheControl);
+        var delay = TimeSpan.FromMilliseconds(200);
+        network.Simulation.Network.SetFaults(new("e1"), new("e2"), new LinkFaults { MinDelay = delay, MaxDelay = delay });
+
+        Assert.Equal("new", SendPastCache(network, method, target));
+        network.Node("e1").Crash();
+
+        Assert.Equal("new", network.Get("e2", target));
+    }
+
+    [Fact]
+    public void A_write_succeeds_while_the_deputy_is_cut_off_and_the_old_copy_goes_when_it_returns()
+    {
+        using var network = WithChangedObject(out var target);
+        network.Cut("e1", "e2");
+        var began = network.Simulation.Now;
+
+        Assert.Equal("new", SendPastCache(network, "DELETE", target));
+        Assert.InRange(network.Simulation.Now - began, TimeSpan.Zero, 1.1 * TestNetwork.Settings.PeerTimeout);
+        network.Simulation.Heal();
+        network.Wait(5);
+
+        Assert.Equal("new", network.Get("e2", target));
+    }
+
+    /// <summary>The owner e1 and its deputy e2 have the old object, and the origin has a new one.</summary>
+    private static TestNetwork WithChangedObject(out string target)
+    {
+        var network = new TestNetwork("second-copy = on, obey-reloads = on, methods = all", layout: SimEdges.In("eu", "eu"));
+        target = OwnedBy(network, "e1").First();
+        network.Get("e1", target);
+        network.Wait(1);
+        network.Content = "new";
+        return network;
+    }
+
+    private static string SendPastCache(TestNetwork network, string method, string target)
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(method), $"http://{TestNetwork.Host}{target}");
+        request.Headers.Add("Cache-Control", "no-cache");
+        return network.Run("e1", host => SimViewer.ReadAsync(host, request));
+    }
+
+    private static IEnumerable<string> OwnedBy(TestNetwork network, string edge)
+    {
+        var edges = network[edge].Node.Edges.All;
+        var id = network.Distribution.Id;
+        return Targets.Where(target => Fetching.Owners.InOrder(edges, id + target).First().Name == edge);
     }
 
     private static List<string> GetAll(TestNetwork network, string edge)

@@ -20,6 +20,15 @@ internal sealed class RemovalNotices(NetworkNode node, Neighbours neighbours)
         Start(edge, open);
     }
 
+    /// <summary>Waits for the first attempt only, so that an edge that is out of reach stops no write.</summary>
+    public async Task SendNowAsync(WatchedEdge edge, Visit visit)
+    {
+        using var timeout = new CancellationTokenSource(node.Settings.PeerTimeout, node.Time);
+        var isRemoved = edge.IsLive && await neighbours.RemoveCopyAsync(visit, edge, timeout.Token);
+        if (!isRemoved)
+            Send(edge, visit);
+    }
+
     public Task RepeatAsync()
     {
         foreach (var gone in _open.Keys.Except(node.Edges.All))

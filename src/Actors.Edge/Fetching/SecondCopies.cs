@@ -39,12 +39,11 @@ internal sealed class SecondCopies(NetworkNode node, Owners owners, Neighbours n
             _known.Add(visit.Key);
     }
 
-    /// <summary>The object has changed or is gone, and this edge has no copy to offer.</summary>
-    public void Withdraw(Visit visit)
+    /// <summary>The object has changed or is gone. Ends when each holder has removed its copy, or has failed to answer.</summary>
+    public Task WithdrawAsync(Visit visit)
     {
         PassBy(visit);
-        foreach (var holder in HoldersOf(visit))
-            _notices.Send(holder, visit);
+        return Task.WhenAll(HoldersOf(visit).Select(holder => _notices.SendNowAsync(holder, visit)));
     }
 
     /// <summary>An owner that is new, or has lost its copies, asks its deputy first. Null if that brings nothing.</summary>

@@ -178,12 +178,13 @@ internal sealed class Upstream
         public override void ReportStored(StoredResponse copy) => upstream._copies.Offer(this, copy);
 
         /// <summary>A write also outdates the object that its <c>Location</c> names.</summary>
-        public override void ReportOutdated(CacheKey outdated)
+        public override Task ReportOutdatedAsync(CacheKey outdated)
         {
             if (role is Role.Deputy)
-                return;
+                return Task.CompletedTask;
             var path = outdated.Url[Route.KeyPrefix!.Length..^outdated.HostPart.Length];
-            upstream._copies.Withdraw(outdated == Key ? this : new NetworkVisit(upstream, arrival, Route.Site.RouteOf(path), path, role));
+            var visit = outdated == Key ? this : new NetworkVisit(upstream, arrival, Route.Site.RouteOf(path), path, role);
+            return upstream._copies.WithdrawAsync(visit);
         }
 
         public override void Report(string method, Exception? error)

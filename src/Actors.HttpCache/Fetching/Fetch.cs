@@ -65,6 +65,9 @@ internal sealed class Fetch
     /// <summary>What the origin said, which differs from the answer's status if a stored response is used.</summary>
     public int? OriginStatus { get; private set; }
 
+    /// <summary>Removes the fresh copy that the answer replaces from other caches. Set before the answer, or never.</summary>
+    public Task? Withdrawal { get; set; }
+
     /// <summary>Clients that have no answer yet.</summary>
     public int Waiting;
 

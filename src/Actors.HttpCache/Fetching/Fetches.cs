@@ -167,7 +167,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
             CompressesPassing = origin.CompressesPassing && client.Request.Headers.Range.Count == 0,
             IsSignedIn = origin.PassesUser && client.User.Identities.Any(identity => identity.IsAuthenticated),
         };
-        var response = new FetchResponse(fetch.Body, fetch.Abort, begun => OnHeaders(fetch, request, begun));
+        var response = new FetchResponse(fetch.Body, fetch.Abort, begun => OnHeaders(fetch, request, begun, origin));
         var send = origin.Prepare(client, request.RequestHeaders, response);
         options.Begin(RunAsync);
 
@@ -184,6 +184,8 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
                 fetch.Abort.Token.ThrowIfCancellationRequested();
                 await response.EndAsync();
                 var answer = await fetch.Answer;
+                if (fetch.Withdrawal is { } withdrawal)
+                    await withdrawal;
                 if (fetch.IsStored && answer.Body == fetch.Body)
                 {
                     if (fetch.Body.IsKept)
@@ -195,8 +197,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
                 fetch.Body.Complete();
                 if (!fetch.IsStored || !answer.Body.IsComplete)
                     return;
-                var isFresh = !answer.Freshness.AlwaysValidate && answer.Freshness.LeftAt(options.Clock.Now) > TimeSpan.Zero;
-                isReported = part is null && isFresh && answer.Status == StatusCodes.Status200OK;
+                isReported = part is null && IsFresh(answer) && answer.Status == StatusCodes.Status200OK;
                 if (isReported)
                     origin.ReportStored(answer);
                 await store.SaveAsync(fetch.Key, answer, () => !fetch.IsOutdated);
@@ -212,17 +213,17 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
             finally
             {
                 Forget(fetch);
-                if (part is null && !isReported && OutdatesCopies(fetch))
-                    origin.ReportOutdated(fetch.Key);
                 response.Dispose();
                 await response.RunCompletedAsync();
+                if (part is null && !isReported && OutdatesCopies(fetch))
+                    await (fetch.Withdrawal ?? origin.ReportOutdatedAsync(fetch.Key));
             }
         }
     }
 
     /// <summary>Decides what the clients get, now that the origin's status and headers are known.</summary>
     /// <returns>The coding in which the body is to be stored; null for that of the origin.</returns>
-    private string? OnHeaders(Fetch fetch, FetchRequest request, FetchResponse response)
+    private string? OnHeaders(Fetch fetch, FetchRequest request, FetchResponse response, IFetcher origin)
     {
         var (part, status) = (request.Part, response.StatusCode);
         var now = options.TimeProvider.GetUtcNow();     // to compare with the origin's dates
@@ -273,6 +274,9 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
         var answer = new StoredResponse(status, headers, fetch.Body, VaryKey.Of(headers, request.RequestHeaders), freshness) { AskedAt = fetch.AskedAt };
         var isWanted = part is not null || request.Stored is not null || headers.ContentLength > options.MaxObjectBytes
             || !response.IsKeptElsewhere;
+        var hadFreshCopy = part is null && request.Stored is { } old && IsFresh(old);
+        if (hadFreshCopy && TellsOfObject(fetch, status))
+            fetch.Withdrawal = origin.ReportOutdatedAsync(fetch.Key);
         fetch.Reply(answer, status, isStorable && fits && isWanted,
             mayJoin: isOwnError || fetch.IsSharedError || (isStorable && (freshness.MayBeShared || part is not null)));
         return coding;
@@ -329,8 +333,12 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
     {
         null => false,
         StatusCodes.Status304NotModified when fetch.IsStored => false,
-        { } status => !IsFailure(status) && !fetch.IsPersonal,
+        { } status => TellsOfObject(fetch, status),
     };
+
+    private static bool TellsOfObject(Fetch fetch, int status) => !IsFailure(status) && !fetch.IsPersonal;
+
+    private bool IsFresh(StoredResponse copy) => !copy.Freshness.AlwaysValidate && copy.Freshness.LeftAt(options.Clock.Now) > TimeSpan.Zero;
 
     /// <summary>The status tells of the origin's condition, and not of the object.</summary>
     private static bool IsFailure(int status) => status is 408 or 429 or >= 500;

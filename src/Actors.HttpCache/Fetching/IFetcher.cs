@@ -31,10 +31,8 @@ internal interface IFetcher
     {
     }
 
-    /// <summary>A change or a newer answer has outdated the copies of a key, and <see cref="ReportStored"/> does not follow.</summary>
-    void ReportOutdated(CacheKey outdated)
-    {
-    }
+    /// <summary>A change or a newer answer has outdated the copies of a key. The task never fails.</summary>
+    Task ReportOutdatedAsync(CacheKey outdated) => Task.CompletedTask;
 
     /// <summary>Lets the origin answer the client itself.</summary>
     Task PassAsync(HttpContext client);

@@ -43,9 +43,7 @@ internal abstract class ServerFetcher(Forwarder forwarder, CacheKey key) : IFetc
     {
     }
 
-    public virtual void ReportOutdated(CacheKey outdated)
-    {
-    }
+    public virtual Task ReportOutdatedAsync(CacheKey outdated) => Task.CompletedTask;
 
     public Task PassAsync(HttpContext client) => forwarder.PassAsync(client, this);
 

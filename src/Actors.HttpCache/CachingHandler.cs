@@ -27,7 +27,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
         {
             if (stored is null ? fetches.IsCompressedByCache(key, request.Headers) : Compression.IsMade(stored.Headers))
                 return SendPlainAsync(context, origin);
-            if (stored is not null && IsCodedWithoutRanges(stored.Headers))
+            if (stored is not null && IsCodedWithoutRanges(stored.Status, stored.Headers))
                 return control.OnlyIfCached ? RefuseAsync(context) : PassAsync(context, key, "bypass", origin);
         }
 
@@ -69,8 +69,8 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
     }
 
     /// <summary>The origin may have compressed it on the fly. Only the origin knows which bytes a range means then.</summary>
-    private static bool IsCodedWithoutRanges(IHeaderDictionary response) =>
-        response.ContentEncoding.Count > 0 && response.AcceptRanges != "bytes";
+    private static bool IsCodedWithoutRanges(int status, IHeaderDictionary response) =>
+        status == StatusCodes.Status200OK && response.ContentEncoding.Count > 0 && response.AcceptRanges != "bytes";
 
     /// <summary>The request wants a range, and its response may have a coding of the origin or of the cache.</summary>
     private bool MayGetCodedRange(HttpRequest request, CacheKey key) => request.Headers.Range.Count > 0
@@ -141,7 +141,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                     fetches.RememberCompressed(key, context.Request.Headers);
                     break;
                 }
-                else if (MayGetCodedRange(context.Request, key) && fetch.IsStored && IsCodedWithoutRanges(answer.Headers))
+                else if (MayGetCodedRange(context.Request, key) && fetch.IsStored && IsCodedWithoutRanges(answer.Status, answer.Headers))
                 {
                     await PassAsync(context, key, reason, origin);
                     return;

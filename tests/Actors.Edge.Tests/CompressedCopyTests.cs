@@ -56,6 +56,24 @@ public sealed class CompressedCopyTests
         Assert.Equal(hasRanges ? 2 : 3, edge.Asked.Count);
     }
 
+    [Fact]
+    public async Task A_compressed_error_answers_ranges_from_its_copy()
+    {
+        await using var edge = await TestEdge.StartAsync("preset = application");
+        edge.Origin = context =>
+        {
+            context.Response.StatusCode = StatusCodes.Status410Gone;
+            context.Response.Headers.CacheControl = "max-age=600";
+            context.Response.Headers.ContentEncoding = "gzip";
+            return context.Response.WriteAsync("gone");
+        };
+
+        Assert.Equal("410 gone", await edge.GetAsync("/a", Gzip, "Range: bytes=1-"));
+        Assert.Equal("410 gone", await edge.GetAsync("/a", Gzip, "Range: bytes=2-"));
+
+        Assert.Single(edge.Asked);
+    }
+
     [Theory]
     [InlineData("application/geo+json", true)]
     [InlineData("application/atom+XML; charset=utf-8", true)]

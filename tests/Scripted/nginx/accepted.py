@@ -5,8 +5,8 @@ An entry gets a difference d and its exchange x. It must match narrowly, or it h
 import re
 from email.utils import parsedate_to_datetime
 from facts import (
-    codings, direct, fetched_codings, has_right_ranges, has_same_key, is_as_at_origin, is_cached, is_file, is_own, is_text, is_write,
-    keeps_plain, may_be_secret, may_store, normal, plain, sent, tag_of_variant, wants_plain_range)
+    codings, direct, fetched_codings, has_right_ranges, has_same_key, is_as_at_origin, is_cached, is_file, is_own, is_personal_range,
+    is_text, is_write, keeps_plain, may_be_secret, may_store, normal, plain, sent, tag_of_variant, wants_plain_range)
 from visits import LAST_TAG
 
 ACCEPTED = []
@@ -244,6 +244,8 @@ def reloads_at_a_single_edge(d, x):
 def no_copy_for_this_request(d, x):
     """Unlike nginx, an edge drops a copy after a write, keeps one for each coding, and stores no answer that may be personal."""
     def has_left_a_copy(e):
+        if is_personal_range(e):
+            return False
         is_dropped = any(is_write(later) for later in x.earlier[len(e.earlier):])
         has_coding = not is_text(x) and not x.resource.compresses and "Accept-Encoding" not in x.resource["vary"]
         return may_store(e) and not is_dropped and (has_coding or fetched_codings(e.request) == fetched_codings(x.request))

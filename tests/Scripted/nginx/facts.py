@@ -53,6 +53,12 @@ def may_store(x):
     return has_lifetime or is_useful and personal_headers(x) <= set(x.resource["vary"].lower().split(", "))
 
 
+def is_personal_range(x):
+    """After a personal answer, the edge has passed on a range that may be personal too. That leaves no copy."""
+    is_passed = [request["range"] for request, _ in x.edge.fetches] == [x.request["range"] or None]
+    return is_passed and personal_headers(x) and any(personal_headers(e) and not may_store(e) for e in x.earlier)
+
+
 def has_same_key(x, other):
     names = ["x-forwarded-host", *(name for name in x.resource["vary"].lower().split(", ") if name != "accept-encoding")]
     return all(sent(x)[name].removeprefix("_ga=GA1.2.3; ") == sent(other)[name].removeprefix("_ga=GA1.2.3; ") for name in names)

@@ -76,7 +76,7 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
         BroadcastResult.TooLong => Problem.TooLarge($"message is over the limit of {limit} bytes"),
         BroadcastResult.Overloaded => new Problem(429, "overloaded", "too many messages of this node are on their way") { RetryAfter = 1 },
         BroadcastResult.NotAMember when group.Settings.AllNodes =>
-            new Problem(409, "not-a-member", "this node has not joined the group: 'actors status' says why"),
+            new Problem(409, "not-a-member", "this node has not joined the group, or leaves it: 'actors status' says why"),
         BroadcastResult.NotAMember => new Problem(409, "not-a-member", (group as OutsideGroup)?.Refusal
             ?? "this node is not a member of the group: send the message to a member, "
             + $"or let this node join with 'actors join NODE --broadcast {group.Settings.Id}'"),

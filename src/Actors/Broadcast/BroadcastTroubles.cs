@@ -9,10 +9,13 @@ internal static class BroadcastTroubles
         $"{self} hears nothing of broadcast group '{group}', because it is not a member: run 'actors join {self} --broadcast {group}'";
 
     public static string NotJoinedByItself(GroupId group, NodeId self, int members) => members < BroadcastSettings.MaxMembers
-        ? $"{self} hears nothing of broadcast group '{group}' until it has joined, which it does by itself unless it leaves the cluster: "
+        ? $"{self} hears nothing of broadcast group '{group}' until it has joined, which it does by itself: "
             + "start the nodes that are down, with all-nodes for this group"
         : $"{self} hears nothing of broadcast group '{group}', which is full with {members} members: decommission the nodes that are "
             + "gone, or use a group with a total order";
+
+    public static string Leaving(GroupId group, NodeId self) =>
+        $"{self} leaves broadcast group '{group}' with the cluster: stop it when its decommission has ended";
 
     public static string OtherOrderer(GroupId group, NodeId other) =>
         $"broadcast group '{group}' has a log here, but not on {other}, so the two do not hear each other: give {other} the same settings";

@@ -96,7 +96,8 @@ internal sealed class LogParticipant : Participant
         {
             case OrderedEntries m: OnOrdered(m); break;
             case PageRead m: OnPageRead(m.Page); break;
-            case BatchEnded m: OnBatchEnded(m); break;
+            case BatchEnded m when m.Origin == Id: OnBatchEnded(m); break;
+            case BatchEnded: break;     // of the incarnation before a restart
             case EndRead m: OnEndRead(m); break;
             case ReadTick: Read(); ReadEnd(); break;
             case OrderAgain: Order(); break;
@@ -133,7 +134,8 @@ internal sealed class LogParticipant : Participant
 
         var self = Self;
         _ordering = batch.Count;
-        _orderer.Order(Id.Node, Id.Incarnation, _unordered.First().Key, batch, (outcome, why) => self.Tell(new BatchEnded(outcome, why), ActorRefs.NoSender));
+        _orderer.Order(Id.Node, Id.Incarnation, _unordered.First().Key, batch,
+            (outcome, why) => self.Tell(new BatchEnded(Id, outcome, why), ActorRefs.NoSender));
     }
 
     private void OnBatchEnded(BatchEnded m)
@@ -269,7 +271,7 @@ internal sealed class LogParticipant : Participant
 
     private sealed record EndRead(Listen[] Asking, long? Last) : INoSerializationVerificationNeeded;
 
-    private sealed record BatchEnded(OrderOutcome Outcome, string Why) : INoSerializationVerificationNeeded;
+    private sealed record BatchEnded(ParticipantId Origin, OrderOutcome Outcome, string Why) : INoSerializationVerificationNeeded;
 
     private sealed class ReadTick : INoSerializationVerificationNeeded
     {

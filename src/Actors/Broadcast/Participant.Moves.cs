@@ -19,8 +19,12 @@ internal abstract partial class Participant
     /// <summary>In a group of all nodes, each incarnation writes itself into the view. So no member that is down holds it up.</summary>
     private bool MustJoin => Settings.AllNodes && !Counts;
 
+    /// <summary>True when the other members have all own messages. Otherwise it asks them again.</summary>
+    protected virtual bool ConfirmOwnMessages() => true;
+
     private void OnMoveMembers(MoveMembers m)
     {
+        IsLeaving = Settings.AllNodes && m.Leaving.Concat(m.Dead).Contains(Id.Node);
         if (!MayNeedStep(m) && !MustJoin)
         {
             m.Done("");
@@ -108,11 +112,19 @@ internal abstract partial class Participant
         if (joining is null || leaving.Count == 0)
             return (null, refusal);
 
-        // No member removes itself: it might be turned off as the only one that knows the new view.
+        if (Settings.AllNodes && dead.Count == 0)
+            return MayRemove(leaving[0]) ? (view.Without(leaving[0], IsWhole, Settings.Spec, out refusal), refusal) : (null, "");
+
+        // Otherwise no member removes itself: it might be turned off as the only one that knows the new view.
         return leaving.Contains(Id.Node) ? (null, "")
             : dead.Count > 0 ? Mended(view, [], dead)
             : (view.Without(leaving[0], IsWhole, Settings.Spec, out refusal), refusal);
     }
+
+    // Only the member itself knows when its last broadcast is safe. If it stops before it has told of its view, FollowCluster reads it.
+    private bool MayRemove(NodeId leaving) => leaving == Id.Node
+        ? ConfirmOwnMessages()
+        : Now - Peers.First(peer => peer.Node == leaving).HeardAt > Settings.StabilityTimeout;
 
     private (GroupView? Next, string Refusal) Mended(GroupView view, List<ParticipantId> lives, List<NodeId> dead)
     {

@@ -277,6 +277,8 @@ internal abstract partial class Participant : ParticipantBase
 
     private string? FindTrouble()
     {
+        if (IsLeaving)
+            return BroadcastTroubles.Leaving(Settings.Id, Id.Node);
         if (IsOutside && Settings.AllNodes)
             return BroadcastTroubles.NotJoinedByItself(Settings.Id, Id.Node, Founders.Count);
         if (IsOutside && (View is not null || !Settings.Members.Contains(Id.Node)))

@@ -56,6 +56,9 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
     /// <summary>True while this node is not a member, and so must not broadcast.</summary>
     protected virtual bool IsOutside => false;
 
+    /// <summary>In a group of all nodes: true at the end of this node's decommission, when it must send nothing more.</summary>
+    protected bool IsLeaving { get; set; }
+
     protected override void PostStop()
     {
         GiveUpPending();
@@ -194,7 +197,7 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
 
     private void OnRequest(BroadcastRequest m)
     {
-        if (IsOutside && !Settings.AllNodes)
+        if (Settings.AllNodes ? IsLeaving : IsOutside)
         {
             Refuse("not a member", Id);
             m.Done(BroadcastResult.NotAMember, default);

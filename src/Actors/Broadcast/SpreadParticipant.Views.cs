@@ -39,6 +39,13 @@ internal sealed partial class SpreadParticipant
             TellAll(asks: true);
     }
 
+    protected override bool ConfirmOwnMessages()
+    {
+        var lacking = Peers.Where(peer => peer.Has.GetValueOrDefault(Id) < _sequence).ToList();
+        lacking.ForEach(peer => Send(peer, DigestNow(asks: true)));
+        return Pending == 0 && lacking.TrueForAll(IsLeftOut);
+    }
+
     private void TellAll(bool asks)
     {
         foreach (var peer in Peers)

@@ -113,6 +113,27 @@ public sealed class AllNodesTests
     }
 
     [Fact, Gate]
+    public void A_node_that_sends_during_its_decommission_loses_no_delivered_message_and_is_then_refused()
+    {
+        using var cluster = Create(SettingsOf("fifo")).Begin();
+        var leaving = cluster.Add("n4");
+        cluster.Settle();
+        cluster.Wait(5);
+        List<BroadcastResult> results = [];
+        leaving.Node.Jobs.Repeat("send", TimeSpan.FromMilliseconds(5), _ => SendAsync());
+        cluster.Simulation.Network.Drops = (_, message) => message is Data { Again: false };       // so that each one comes late
+
+        cluster.Retire("n4");
+
+        Assert.Equal([BroadcastResult.Delivered, BroadcastResult.NotAMember], results.Distinct());
+        var delivered = results.Count(result => result is BroadcastResult.Delivered);
+        Assert.Equal(delivered, cluster.Await(HearAsync(GroupAt(cluster["n1"]), delivered, BroadcastCursor.Start))[^1].Sequence);
+
+        async Task SendAsync() =>
+            results.Add((await GroupAt(leaving).BroadcastAsync(new byte[1]).ConfigureAwait(false)).Result);
+    }
+
+    [Fact, Gate]
     public void A_new_node_takes_the_state_of_the_others()
     {
         List<ListState> states = [];
@@ -189,10 +210,10 @@ public sealed class AllNodesTests
             Assert.All(heard, ids => Assert.Equal(heard[0], ids));
     }
 
-    private static async Task<List<MessageId>> HearAsync(IBroadcastGroup group, int count)
+    private static async Task<List<MessageId>> HearAsync(IBroadcastGroup group, int count, BroadcastCursor? after = null)
     {
         List<MessageId> heard = [];
-        await foreach (var item in group.SubscribeAsync().ConfigureAwait(false))
+        await foreach (var item in group.SubscribeAsync(after).ConfigureAwait(false))
         {
             heard.Add(item.Id);
             if (heard.Count == count)

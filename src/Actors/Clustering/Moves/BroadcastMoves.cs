@@ -20,7 +20,7 @@ internal sealed class BroadcastMoves(BroadcastHandle broadcast, TimeProvider tim
     /// <param name="leaving">The nodes that leave.</param>
     /// <param name="dead">The nodes that are gone for good, also those that have left.</param>
     /// <param name="candidates">The nodes that may replace them, the best first. A group waits if all its free ones are down.</param>
-    /// <param name="holders">The leaving nodes that still hold copies. They run on for a while, so a group of all nodes keeps them.</param>
+    /// <param name="holders">The leaving nodes that still hold copies. They run on, so a group of all nodes keeps them.</param>
     /// <returns>One line for each group that waits. Only the members of a group know why it does.</returns>
     public async Task<IReadOnlyList<string>> RoundAsync(
         IReadOnlyCollection<NodeId> leaving, IReadOnlyCollection<NodeId> dead, IReadOnlyList<NodeId> candidates,

@@ -102,6 +102,7 @@ public static class ReplicationHosting
             .AddStartup((system, _) => ReplicationExtension.Of(system).EndStart(system))      // after every WithActors
             .WithHealthCheck("replication", (system, _, _) => ReplicationHealth.Ready(system), tags: ReadyTags)
             .WithHealthCheck("broadcast", (system, _, _) => Task.FromResult(BroadcastHealth.Check(system)), tags: ["replication"])
+            .WithHealthCheck("restore", (system, _, _) => Task.FromResult(RestoreHealth.Check(system)), tags: ["replication"])
             .WithHealthCheck("replication-live", (system, _, _) => ReplicationHealth.Live(system), tags: LiveTags);
     }
 

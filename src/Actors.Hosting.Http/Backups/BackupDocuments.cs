@@ -96,34 +96,38 @@ internal sealed record BackupPart(string Scope, string Name)
 internal sealed record BackupEntry(
     string Id, string ClusterId, DateTimeOffset Time, BackupPart Selection, IReadOnlyList<BackupPart> Parts, IReadOnlyList<string> LeftOut,
     long Keys, long Bytes, long UploadedBytes, bool Encrypted, string Damage, IReadOnlyList<string> Warnings,
-    string KeyId = "", string KeyFile = "", string ClusterName = "", bool Twin = false, int Increments = 0)
+    string KeyId = "", string KeyFile = "", string ClusterName = "", bool Twin = false, int Increments = 0, bool WrongDate = false)
 {
     public static BackupEntry Of(BackupSummary backup) => new(
         backup.Id, backup.ClusterId, backup.Time, BackupPart.Of(backup.Selection), [.. backup.Parts.Select(BackupPart.Of)], backup.LeftOut,
         backup.Keys, backup.Bytes, backup.UploadedBytes, backup.IsEncrypted, backup.Damage, backup.Warnings,
-        backup.KeyId, backup.KeyFile, backup.ClusterName, backup.IsOfTwin, backup.Increments);
+        backup.KeyId, backup.KeyFile, backup.ClusterName, backup.IsOfTwin, backup.Increments, backup.HasWrongDate);
 }
 
 /// <summary>The answer to <c>GET /v1/backups</c>, oldest first.</summary>
 /// <param name="Spans">Null from an older node.</param>
-internal sealed record BackupList(IReadOnlyList<BackupEntry> Backups, IReadOnlyList<BackupSpan>? Spans = null)
+/// <param name="Timelines">Null from an older node.</param>
+internal sealed record BackupList(
+    IReadOnlyList<BackupEntry> Backups, IReadOnlyList<BackupSpan>? Spans = null, IReadOnlyList<BackupTimeline>? Timelines = null)
 {
-    public static async Task<BackupList> OfAsync(BackupRepository repository, CancellationToken cancellation) =>
-        new([.. (await repository.ListAsync(cancellation)).Select(BackupEntry.Of)], await repository.ListSpansAsync(cancellation));
+    public static async Task<BackupList> OfAsync(BackupRepository repository, CancellationToken cancellation) => new(
+        [.. (await repository.ListAsync(cancellation)).Select(BackupEntry.Of)], await repository.ListSpansAsync(cancellation),
+        await repository.ListTimelinesAsync(cancellation));
 }
 
 /// <summary>A <see cref="BackupStatus"/>.</summary>
 /// <param name="AgeSeconds">Of the last good backup, by the clock of this node.</param>
 internal sealed record BackupState(
     string LastGoodId, DateTimeOffset? LastGoodTime, long? AgeSeconds, double? EverySeconds,
-    string Failure, string Running, string AwaitedRestore, string Twin = "", IncrementState? Increments = null)
+    string Failure, string Running, string AwaitedRestore, string Twin = "", IncrementState? Increments = null, string IgnoredRestore = "")
 {
     public static BackupState Of(BackupStatus status) => new(
         status.LastGoodId, status.LastGoodTime, AgeOf(status.LastGoodTime), status.Every?.TotalSeconds,
         status.Failure, status.Running, status.AwaitedRestore, status.Twin,
         status.IncrementEvery is { TotalSeconds: var every }
             ? new(every, status.FirstPointTime, status.LastPointTime, AgeOf(status.LastPointTime), status.IncrementFailure)
-            : null);
+            : null,
+        status.IgnoredRestore);
 
     private static long? AgeOf(DateTimeOffset? time) =>
         TimeProvider.System.GetUtcNow() - time is { } age ? Math.Max(0, (long)age.TotalSeconds) : null;

@@ -37,6 +37,15 @@ internal static class BackupLines
             string[] (span) => [span.ClusterId, PointTime.Text(span.From), PointTime.Text(span.To), TextTable.Number(span.Points)]),
     ]).Prepend("");
 
+    /// <summary>An empty line and a table; nothing for a single cluster without a parent or wrong dates.</summary>
+    public static IEnumerable<string> Table(IReadOnlyList<BackupTimeline>? timelines)
+    {
+        if (timelines is null or [] or [{ ParentClusterId: "", WrongDates: 0 }])
+            return [];
+        var rows = timelines.Select(string[] (each) => [each.ClusterId, each.ClusterName, each.LastPoint, string.Join("; ", Notes(each))]);
+        return TextTable.Lines([["timeline", "name", "newest point", "notes"], .. rows]).Prepend("");
+    }
+
     /// <summary>The lines of <c>actors status</c>. A cluster that knows nothing of backups has none.</summary>
     public static IEnumerable<string> Status(BackupState? state)
     {
@@ -56,6 +65,18 @@ internal static class BackupLines
             yield return $"{state.Running} is running";
         if (state?.AwaitedRestore is [_, ..])
             yield return state.AwaitedRestore;
+        if (state?.IgnoredRestore is [_, ..])
+            yield return state.IgnoredRestore;
+    }
+
+    private static IEnumerable<string> Notes(BackupTimeline timeline)
+    {
+        if (timeline.ParentClusterId is not "")
+            yield return $"restored from point {timeline.ParentPoint} of {timeline.ParentClusterId}";
+        if (timeline.HasParentContinued)
+            yield return "that cluster has saved since";
+        if (timeline.WrongDates > 0)
+            yield return $"{timeline.WrongDates} points have wrong dates";
     }
 
     private static IEnumerable<string> Notes(BackupEntry backup)
@@ -64,6 +85,8 @@ internal static class BackupLines
             yield return $"cluster '{backup.ClusterName}'";
         if (backup.Increments > 0)
             yield return $"{backup.Increments} increments";
+        if (backup.WrongDate)
+            yield return "wrong date";
         if (backup.Twin)
             yield return "a twin's";
         if (backup.Encrypted)

@@ -30,7 +30,7 @@ internal static class BackupsCommand
                 : await BackupList.OfAsync(local.Repository, default);
             terminal.Print(context.Parsed.GetValue(json)
                 ? [JsonSerializer.Serialize(list, JsonAnswer.Options)]
-                : [.. BackupLines.Table(list.Backups), .. BackupLines.Table(list.Spans)]);
+                : [.. BackupLines.Table(list.Backups), .. BackupLines.Table(list.Spans), .. BackupLines.Table(list.Timelines)]);
             return Verdict(list.Backups);
         }, hasGroup: false, timeoutSeconds: 120);
     }

@@ -4,146 +4,185 @@ using static Actors.Replication.Operations.GroupOperator;
 
 namespace Actors.Backups;
 
-/// <summary>Chooses the point for a restore that names none. It refuses when the operator could mean another cluster's data.</summary>
+/// <summary>Chooses the point for a restore that names none. It refuses unless all lines that the operator could mean agree.</summary>
+/// <remarks>The line of a cluster is its own timeline, and before it the line of its parent up to the restored point.</remarks>
 internal sealed class BackupChoice(BackupRepository repository, RestoreOptions options, CancellationToken cancellation)
 {
+    private const string NameOne = "with --cluster or actors.restore-cluster";
+
+    private List<ClusterTimeline> _timelines = [];
+
     private BackupSelection Selection => options.Selection;
 
-    /// <param name="points">All backups and increments of the target, oldest first.</param>
+    /// <param name="points">All backups and increments of the target.</param>
     public async Task<Manifest> ChooseAsync(IEnumerable<StoredPoint> points)
     {
-        var clusters = points.Where(each => !repository.IsOfTwin(each.Cluster, each.Id)).ToLookup(each => each.Cluster);
-        var newest = new List<Manifest>();
-        var tooLate = new List<Manifest>();     // of the clusters that have no point at the time
-        foreach (var cluster in clusters)
+        _timelines = ClusterTimeline.Of(repository, points, cancellation);
+        foreach (var timeline in _timelines)
+            await timeline.ReadAsync().ConfigureAwait(false);
+        var answers = new List<Answer>();
+        foreach (var head in await HeadsAsync().ConfigureAwait(false))
         {
-            if (!await IsWantedAsync(cluster).ConfigureAwait(false))
-                continue;
-            if (await NewestAsync(cluster.Where(IsInTime), Fits).ConfigureAwait(false) is { } manifest)
-                newest.Add(manifest);
-            else if (await FirstAsync(Sparse(cluster.Where(point => !IsInTime(point))), Fits).ConfigureAwait(false) is { } first)
-                tooLate.Add(first);
+            if (await AnswerAsync(head).ConfigureAwait(false) is { } answer)
+                answers.Add(answer);
         }
 
-        var chosen = newest.Find(HasKeys) ?? newest.FirstOrDefault() ?? throw Refused(WhyNone(tooLate));
-        newest.AddRange(tooLate.Where(each => each.ClusterName != chosen.ClusterName));
-        foreach (var other in newest.Where(each => each.ClusterId != chosen.ClusterId))
+        if (answers.Count == 0)
+            throw Refused(WhyNone());
+        answers = await WithoutEmptySuccessorsAsync(answers).ConfigureAwait(false);
+        if (answers.DistinctBy(answer => answer.Point?.Path ?? answer.Refusal).Count() > 1)
         {
-            if (!await IsEmptySuccessorAsync(other, [.. clusters[other.ClusterId]], chosen).ConfigureAwait(false))
-            {
-                throw Refused($"{repository.Name} has backups of {newest.Count} clusters: name one with --cluster or "
-                    + $"actors.restore-cluster, by its id; they are {string.Join(", ", newest.Select(Describe))}");
-            }
+            throw Refused($"{repository.Name} has backups of {answers.Count} clusters: name one {NameOne}, by its id; "
+                + $"they are {string.Join(", ", answers.Select(answer => answer.Head))}");
         }
 
-        if (await HasTwinsAsync(chosen.ClusterId, [.. clusters[chosen.ClusterId]]).ConfigureAwait(false))
+        return answers[0].Point ?? throw Refused(answers[0].Refusal);
+    }
+
+    /// <summary>The clusters at the ends of the lines that the operator could mean.</summary>
+    private async Task<List<ClusterTimeline>> HeadsAsync()
+    {
+        if (options.Cluster is { } wanted)
         {
-            throw Refused($"{repository.Name} has backups of cluster {chosen.ClusterId} and of a clone of it: "
-                + "see 'actors backups list', and name one backup with --backup or actors.restore-backup");
+            return Manifest.IsHex(wanted, 32)
+                ? _timelines.FindAll(timeline => timeline.Id == wanted)
+                : _timelines.FindAll(timeline => timeline.Name == wanted && !HasSuccessor(timeline));
         }
 
-        await RequireNoneMissingAsync(chosen, [.. clusters[chosen.ClusterId]]).ConfigureAwait(false);
-        return chosen;
-    }
-
-    private static string Describe(Manifest manifest) =>
-        $"{manifest.ClusterId} ({(manifest.ClusterName is "" ? "" : $"'{manifest.ClusterName}', ")}with backup {manifest.Id})";
-
-    /// <summary>The full backups, and the last increment of each chain. A search through all increments would take minutes.</summary>
-    private static IEnumerable<StoredPoint> Sparse(IEnumerable<StoredPoint> points) => points
-        .GroupBy(point => point.Chain?.Points ?? point.Path).Select(same => same.Last()).OrderBy(point => point.Id, StringComparer.Ordinal);
-
-    private bool IsInTime(StoredPoint point) => options.Time is not { } time || point.Time <= time;
-
-    private async Task<bool> IsWantedAsync(IGrouping<string, StoredPoint> cluster)
-    {
-        if (options.Cluster is not { } wanted)
-            return true;
-        var isId = Manifest.IsHex(wanted, 32);
-        return wanted == (isId ? cluster.Key : (await NewestFullAsync(cluster).ConfigureAwait(false))?.ClusterName);
-    }
-
-    private string WhyNone(List<Manifest> tooLate)
-    {
-        var subject = options.Cluster is null ? $"{Selection}" : $"{Selection} of cluster '{options.Cluster}'";
-        return tooLate.MinBy(each => each.Time) is { } first
-            ? $"{repository.Name} has no backup of {subject} at or before {options.Time:u}: "
-                + $"name a later time, such as {PointTime.Text(first.Time)}"
-            : $"{repository.Name} has no backup of {subject}: see 'actors backups list'";
-    }
-
-    // A new cluster with the old settings has made backups before anybody restores.
-    private async Task<bool> IsEmptySuccessorAsync(Manifest newest, List<StoredPoint> points, Manifest lost)
-    {
-        var beganLater = string.CompareOrdinal(points[0].Id, lost.Id) > 0;
-
-        // A legacy backup has no name. Only a cluster without any key can then be told from one that has lost some.
-        var fitsName = lost.ClusterName is "" ? !newest.Parts.Any(part => part.HasKeys) : newest.ClusterName == lost.ClusterName;
-        if (!HasKeys(lost) || !beganLater || !fitsName)
-            return false;
-        return await NewestAsync(points, HasKeys).ConfigureAwait(false) is null;
-    }
-
-    // Only a cluster's root can tell its backups from a twin's. But twins use the same numbers, and each notes the other's backups.
-    private async Task<bool> HasTwinsAsync(string cluster, List<StoredPoint> points)
-    {
-        if (cluster == repository.Owner?.ClusterId)
-            return false;
-        var uses = points.CountBy(point => (IsFull: point.Chain is null, BackupSerial.In(point.Id)?.Number));
-        if (uses.Any(use => use is { Key.Number: not null, Value: > 1 }))
-            return true;
-        return await NewestFullAsync(points).ConfigureAwait(false) is { } newest && points.Exists(point => point.Id == newest.TwinBackup);
-    }
-
-    // A listing does not show a lost manifest, but the next increment of its chain names it.
-    private async Task RequireNoneMissingAsync(Manifest chosen, List<StoredPoint> points)
-    {
-        if (options.Time is not { } time || time - chosen.Time < TimeSpan.FromSeconds(1))
-            return;
-        var begun = points.Where(point => point.Chain is { } chain && PointTime.OfId(chain.Base) <= time && point.Time > time);
-        foreach (var next in begun.DistinctBy(point => point.Chain))
+        if (repository.Owner is not null)
         {
-            if (await PreviousOfAsync(next).ConfigureAwait(false) is { } previous && !points.Exists(point => point.Id == previous))
-            {
-                throw Refused($"the manifest {next.Chain!.PointOf(previous).Path} is missing: see 'actors backups check', "
-                    + $"or name the earlier point {chosen.Id} with --backup or actors.restore-backup");
-            }
+            var own = _timelines.Find(timeline => timeline.IsOwn) ?? ClusterTimeline.OfOwner(repository, cancellation);
+            var hasHistory = options.Replace || own.Parent is not null || await own.AnyAsync(HasKeys).ConfigureAwait(false);
+            if (hasHistory)
+                return [own];
         }
+
+        return _timelines.FindAll(timeline => !HasSuccessor(timeline));
     }
 
-    // Damage after the wanted time must not stop the restore.
-    private async Task<string?> PreviousOfAsync(StoredPoint increment)
+    // A child with another name, or beside a parent that still saves, may be a copy for staging.
+    private bool HasSuccessor(ClusterTimeline parent)
+    {
+        var children = _timelines.Where(child => child.Parent?.ClusterId == parent.Id && child.Name == parent.Name);
+        return !parent.IsOwn && children.Any(child => !parent.HasSavedSince(child.Parent!));
+    }
+
+    /// <summary>The cluster and its ancestors, as far as the target has them.</summary>
+    private List<ClusterTimeline> LineOf(ClusterTimeline head)
+    {
+        List<ClusterTimeline> line = [head];
+        while (_timelines.Except(line).FirstOrDefault(each => each.Id == line[^1].Parent?.ClusterId) is { } parent)
+            line.Add(parent);
+        return line;
+    }
+
+    /// <summary>Null when the line has never saved the selection.</summary>
+    private async Task<Answer?> AnswerAsync(ClusterTimeline head)
     {
         try
         {
-            return (await repository.ReadAsync(increment, cancellation).ConfigureAwait(false))?.Increment?.Previous;
+            if (await FindAsync(head).ConfigureAwait(false) is { } point)
+                return new Answer(head, point, Refusal: "");
         }
         catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
         {
-            return null;
+            return new Answer(head, Point: null, e.Message);
         }
-    }
 
-    private Task<Manifest?> NewestFullAsync(IEnumerable<StoredPoint> points) =>
-        FirstAsync(points.Where(point => point.Chain is null).Reverse(), _ => true);
-
-    private Task<Manifest?> NewestAsync(IEnumerable<StoredPoint> points, Func<Manifest, bool> isWanted) =>
-        FirstAsync(Sparse(points).Reverse(), isWanted);
-
-    /// <summary>In place of an increment that is not wanted, it takes the last one before a deletion that is.</summary>
-    private async Task<Manifest?> FirstAsync(IEnumerable<StoredPoint> points, Func<Manifest, bool> isWanted)
-    {
-        foreach (var point in points)
+        foreach (var timeline in Enumerable.Reverse(LineOf(head)))
         {
-            var manifest = await repository.ReadAsync(point, cancellation).ConfigureAwait(false);
-            var earlier = new Stack<string>(manifest?.Increment?.BeforeDeletions ?? []);
-            while (manifest is not null && !isWanted(manifest) && earlier.TryPop(out var id))
-                manifest = await repository.ReadAsync(point.Chain!.PointOf(id), cancellation).ConfigureAwait(false);
-            if (manifest is not null && isWanted(manifest))
-                return manifest;
+            if (await timeline.OldestAsync(Fits).ConfigureAwait(false) is { } first && first.Time > options.Time)
+                return new Answer(head, Point: null, WhyTooEarly(head, first));
         }
 
         return null;
+    }
+
+    private async Task<Manifest?> FindAsync(ClusterTimeline head)
+    {
+        ClusterTimeline? child = null;
+        foreach (var timeline in LineOf(head))
+        {
+            var found = child is null
+                ? await timeline.LastAsync(options.Time, timeline.Points.Count, Fits).ConfigureAwait(false)
+                : await FindInParentAsync(timeline, child).ConfigureAwait(false);
+            if (found is not null && !PrecedesRestore(found, timeline))
+                return found;
+            child = timeline;
+        }
+
+        return null;
+    }
+
+    // The schedule of a new cluster may have saved it empty.
+    private bool PrecedesRestore(Manifest point, ClusterTimeline timeline) =>
+        timeline.Parent is not null && point.Parent is null && !HasKeys(point);
+
+    private async Task<Manifest?> FindInParentAsync(ClusterTimeline parent, ClusterTimeline child)
+    {
+        var restored = child.Parent!.Point;
+        var inherited = parent.IndexOf(restored) + 1;
+        if (options.Time is not { } time)
+            return await parent.LastAsync(time: null, inherited, Fits).ConfigureAwait(false);
+        if (await parent.LastAsync(time, parent.Points.Count, Fits).ConfigureAwait(false) is not { } found)
+            return null;
+        var isInherited = inherited > 0 ? parent.IndexOf(found.Id) < inherited : time < PointTime.OfId(restored);
+        if (isInherited)
+            return found;
+        throw Refused($"{time:u} is in a history that cluster {child.Id} has left, because it was restored from the earlier point "
+            + $"{restored}: name that point with --backup or actors.restore-backup, or for that history name {parent.Id} {NameOne}");
+    }
+
+    private async Task<List<Answer>> WithoutEmptySuccessorsAsync(List<Answer> answers)
+    {
+        if (answers.Find(answer => answer.Point is { } point && HasKeys(point)) is not { Point: { } lost } chosen)
+            return answers;
+        var rest = new List<Answer>();
+        foreach (var answer in answers)
+        {
+            if (answer == chosen || !await IsEmptySuccessorAsync(answer, lost).ConfigureAwait(false))
+                rest.Add(answer);
+        }
+
+        return rest;
+    }
+
+    // A new cluster with the old settings has made backups before anybody restores.
+    private async Task<bool> IsEmptySuccessorAsync(Answer answer, Manifest lost)
+    {
+        // A legacy backup has no name. Only a cluster without any key can then be told from one that has lost some.
+        var isLegacy = lost.ClusterName is "";
+        Func<Manifest, bool> hasData = isLegacy ? point => point.Parts.Any(part => part.HasKeys) : HasKeys;
+        foreach (var timeline in LineOf(answer.Head))
+        {
+            var beganLater = timeline.Points[0].Time > lost.Time;
+            var fitsName = isLegacy || timeline.Name == lost.ClusterName;
+            if (!beganLater || !fitsName || await timeline.AnyAsync(hasData).ConfigureAwait(false))
+                return false;
+        }
+
+        // A point that is damaged may have had keys.
+        return answer.Point is not null || answer.Head.Points[0].Time > options.Time;
+    }
+
+    private string WhyTooEarly(ClusterTimeline head, Manifest first)
+    {
+        var subject = _timelines.Count == 1 ? $"{Selection}" : $"{Selection} of cluster {first.ClusterId}";
+        var others = _timelines.Except(LineOf(head)).Any() ? $", or another cluster {NameOne}" : "";
+        return $"{repository.Name} has no backup of {subject} at or before {options.Time:u}: "
+            + $"name a later time, such as {PointTime.Text(first.Time)}{others}";
+    }
+
+    private string WhyNone()
+    {
+        var none = $"{repository.Name} has no backup of {Selection}";
+        if (options.Cluster is not null)
+            return $"{none} of cluster '{options.Cluster}': see 'actors backups list'";
+        var followsOwnLine = options.Replace || repository.Owner?.Parent is not null;
+        var mayBeElsewhere = followsOwnLine ? _timelines.Exists(timeline => !timeline.IsOwn) : _timelines.Exists(HasSuccessor);
+        return mayBeElsewhere
+            ? $"{none} in the history of this cluster: see 'actors backups list', and name another cluster {NameOne}"
+            : $"{none}: see 'actors backups list'";
     }
 
     private bool Fits(Manifest manifest)
@@ -155,4 +194,7 @@ internal sealed class BackupChoice(BackupRepository repository, RestoreOptions o
     }
 
     private bool HasKeys(Manifest manifest) => manifest.PartsOf(Selection).Any(part => part.HasKeys);
+
+    /// <summary>What the line of a cluster gives: a point, or the reason why it has none.</summary>
+    private sealed record Answer(ClusterTimeline Head, Manifest? Point, string Refusal);
 }

@@ -77,7 +77,7 @@ public sealed record RestoreOptions
     /// <summary>Takes the last backup or increment at or before this time. It excludes <see cref="Backup"/>.</summary>
     public DateTimeOffset? Time { get; init; }
 
-    /// <summary>Chooses a cluster by its name or id, if the target has the backups of several.</summary>
+    /// <summary>The name or id of the saved cluster. Without it, a cluster with a history of its own follows only that.</summary>
     public string? Cluster { get; init; }
 
     /// <summary>Another name for the selected group, keyspace or journal.</summary>

@@ -5,7 +5,7 @@ namespace Actors.Backups;
 
 /// <summary>The cluster that works on a repository.</summary>
 /// <param name="HasRecorded">True for the id of a backup that the cluster's root has recorded.</param>
-internal sealed record BackupOwner(string ClusterId, Func<string, bool> HasRecorded);
+internal sealed record BackupOwner(string ClusterId, Func<string, bool> HasRecorded, TimelineParent? Parent = null);
 
 /// <summary>The backups in a target, of any number of clusters. Listing and checking need no cluster.</summary>
 /// <remarks>Each failure is an <see cref="OperationFailedException"/> with one line.</remarks>
@@ -62,10 +62,14 @@ public sealed class BackupRepository
         await new BackupSurvey(WithPresentKeys(), cancellation).ListAsync().ConfigureAwait(false);
 
     /// <summary>
-    /// The times that increments cover, for each cluster. It reads no manifest, and leaves out what a check has found bad.
+    /// The times that increments cover, for each cluster. It reads no manifest, and leaves out wrong dates and known damage.
     /// </summary>
     public Task<IReadOnlyList<BackupSpan>> ListSpansAsync(CancellationToken cancellation = default) =>
         new BackupSurvey(this, cancellation).SpansAsync();
+
+    /// <summary>The clusters that have saved here, each with the point from which it was restored. It needs no key.</summary>
+    public Task<IReadOnlyList<BackupTimeline>> ListTimelinesAsync(CancellationToken cancellation = default) =>
+        new BackupSurvey(WithPresentKeys(), cancellation).TimelinesAsync();
 
     /// <summary>Reads every chunk. <see cref="BackupSummary.Damage"/> says for each backup why it cannot be restored.</summary>
     /// <remarks>
@@ -129,6 +133,14 @@ public sealed class BackupRepository
         return await Chain.ReadAsync(this, manifest, cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>What a cluster records when it is restored from this point.</summary>
+    internal async Task<TimelineParent> ParentAtAsync(Manifest point, CancellationToken cancellation)
+    {
+        var points = await PointsAsync(withIncrements: true, cancellation).ConfigureAwait(false);
+        var last = PointOrder.Sort(points.Where(each => each.Cluster == point.ClusterId)).LastOrDefault();
+        return new TimelineParent(point.ClusterId, point.Id, last?.Id ?? point.Id);
+    }
+
     internal StoredPoint Find(string id, List<StoredPoint> points) =>
         points.Find(point => point.Id == id) ?? throw Refused($"{Name} has no backup {id}: see 'actors backups list'");
 
@@ -148,7 +160,7 @@ public sealed class BackupRepository
         where Manifest.IsId(id)
         select id;
 
-    /// <summary>The points of all clusters, oldest first.</summary>
+    /// <summary>The points of all clusters, by their dates. <see cref="PointOrder"/> has the true order within a cluster.</summary>
     internal async Task<List<StoredPoint>> PointsAsync(bool withIncrements, CancellationToken cancellation)
     {
         var points = new List<StoredPoint>();

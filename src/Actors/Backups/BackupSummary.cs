@@ -42,6 +42,9 @@ public sealed record BackupSummary(string Id, string ClusterId, DateTimeOffset T
     /// <summary>True when a node lists a backup with its cluster's id, which a clone of the cluster has made.</summary>
     public bool IsOfTwin { get; init; }
 
+    /// <summary>True when a listing finds that wrong clocks have dated it. A restore to a time does not take it.</summary>
+    public bool HasWrongDate { get; init; }
+
     /// <summary>Why the backup cannot be restored, as far as it was read; usually empty.</summary>
     public string Damage { get; init; } = "";
 
@@ -95,4 +98,7 @@ public sealed record BackupStatus
 
     /// <summary>Why the groups serve nothing, until <c>actors.restore-from</c> is done; usually empty.</summary>
     public string AwaitedRestore { get; init; } = "";
+
+    /// <summary>Names a setting <c>actors.restore-*</c> of this node that was not carried out, and what to do; usually empty.</summary>
+    public string IgnoredRestore { get; init; } = "";
 }

@@ -10,6 +10,8 @@ internal sealed class BackupSurvey(BackupRepository repository, CancellationToke
     private readonly Dictionary<(string Folder, string Name), string?> _damages = [];
     private List<StoredPoint> _points = [];
     private ILookup<ChainFolder?, StoredPoint> _chains = null!;
+    private List<ClusterTimeline> _timelines = [];
+    private HashSet<StoredPoint> _wrongDates = [];
 
     private IEnumerable<StoredPoint> Fulls => _chains[null];
 
@@ -17,7 +19,7 @@ internal sealed class BackupSurvey(BackupRepository repository, CancellationToke
     {
         await FindAsync().ConfigureAwait(false);
         var summaries = new List<BackupSummary>();
-        foreach (var full in Fulls)
+        foreach (var full in FullsInOrder())
         {
             if (await DescribeAsync(full, _ => Task.CompletedTask, isAlone: false).ConfigureAwait(false) is ({ } summary, _))
                 summaries.Add(summary);
@@ -41,8 +43,22 @@ internal sealed class BackupSurvey(BackupRepository repository, CancellationToke
         }
 
         var badTimes = bad.ToLookup(point => point.Cluster, point => point.Time);
-        var clusters = good.GroupBy(point => point.Cluster, point => point.Time);
+        var clusters = good.Except(_wrongDates).GroupBy(point => point.Cluster, point => point.Time);
         return [.. clusters.SelectMany(times => BackupSpan.Of(times.Key, times, [.. badTimes[times.Key]]))];
+    }
+
+    public async Task<IReadOnlyList<BackupTimeline>> TimelinesAsync()
+    {
+        await FindAsync().ConfigureAwait(false);
+        foreach (var timeline in _timelines)
+            await timeline.ReadAsync().ConfigureAwait(false);
+        return _timelines.ConvertAll(timeline => new BackupTimeline(timeline.Id, timeline.Name, timeline.Points[^1].Id)
+        {
+            ParentClusterId = timeline.Parent?.ClusterId ?? "",
+            ParentPoint = timeline.Parent?.Point ?? "",
+            HasParentContinued = _timelines.Exists(each => each.Id == timeline.Parent?.ClusterId && each.HasSavedSince(timeline.Parent)),
+            WrongDates = timeline.WrongDates.Points.Count,
+        });
     }
 
     /// <param name="id">Null for all.</param>
@@ -75,6 +91,16 @@ internal sealed class BackupSurvey(BackupRepository repository, CancellationToke
     {
         _points = await repository.PointsAsync(withIncrements: true, cancellation).ConfigureAwait(false);
         _chains = _points.ToLookup(point => point.Chain);
+        _timelines = ClusterTimeline.Of(repository, _points, cancellation);
+        _wrongDates = [.. _timelines.SelectMany(timeline => timeline.WrongDates.Points)];
+    }
+
+    // Only the dates order different clusters. Each cluster fills its places in its true order.
+    private List<StoredPoint> FullsInOrder()
+    {
+        var clusters = Fulls.GroupBy(full => full.Cluster)
+            .ToDictionary(same => same.Key, same => new Queue<StoredPoint>(PointOrder.Sort(same)));
+        return [.. Fulls.Select(place => clusters[place.Cluster].Dequeue())];
     }
 
     private async Task ReadAllAsync(Manifest manifest, IProgress<BackupProgress>? progress)
@@ -100,6 +126,7 @@ internal sealed class BackupSurvey(BackupRepository repository, CancellationToke
             summary = manifest.Summary with
             {
                 IsOfTwin = summary.IsOfTwin,
+                HasWrongDate = _wrongDates.Contains(full),
                 KeyFile = repository.FindCipher(manifest)?.KeyFile ?? "",
                 Increments = _chains[ChainOf(full)].Count(),
             };

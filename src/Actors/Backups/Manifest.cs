@@ -85,6 +85,10 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
 
     public string ClusterName { get; init; } = "";
 
+    /// <summary>Null unless the cluster was restored from another one, by 0.4.0 or later.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TimelineParent? Parent { get; init; }
+
     /// <summary>The newest backup in the folder that the cluster had not recorded when it made this one; usually empty.</summary>
     public string TwinBackup { get; init; } = "";
 

@@ -14,6 +14,9 @@ internal static class PointTime
         @"^(?<date>[0-9]{4}-[0-9]{2}-[0-9]{2})[T ](?<hour>[0-9]{1,2})(?<rest>:[0-9]{2}(:[0-9]{2}(\.[0-9]{1,9})?)?) ?"
         + "(Z|UTC|GMT|(?<sign>[+-])(?<hours>[0-9]{2})(:?(?<minutes>[0-9]{2}))?)$";
 
+    /// <summary>Clocks and dates within this distance count as agreeing.</summary>
+    public static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
+
     /// <summary>Null unless the text has a date, a time and a zone.</summary>
     public static DateTimeOffset? Parse(string text)
     {

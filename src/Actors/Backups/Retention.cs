@@ -70,7 +70,7 @@ internal static class Retention
         {
             foreach (var name in (last.Retired ?? []).Where(name => HasAllOf(manifest, name)))
             {
-                if (!lastOfRetired.TryGetValue(name, out var other) || other.Time < manifest.Time)
+                if (!lastOfRetired.TryGetValue(name, out var other) || AgeRankOf(other).CompareTo(AgeRankOf(manifest)) < 0)
                     lastOfRetired[name] = manifest;
             }
         }
@@ -79,6 +79,8 @@ internal static class Retention
         bool MayClean(string name) => long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var generation)
             && (ofTwin.Count > 0 ? generation == ownGeneration : generation <= ownGeneration);
     }
+
+    private static (long, DateTimeOffset) AgeRankOf(Manifest manifest) => (PointOrder.NumberOf(manifest.Id), manifest.Time);
 
     private static bool HasAllOf(Manifest manifest, string name) => manifest.Parts.Any(part => part.Name == name)
         && !manifest.LeftOut.Any(group => GroupId.Parse(group) is { } shard && GroupDescriptor.FromName(shard).Owner == name);

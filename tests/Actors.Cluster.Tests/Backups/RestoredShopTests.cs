@@ -18,7 +18,7 @@ public sealed class RestoredShopTests(ITestOutputHelper output) : IDisposable
     private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(70);
 
     private readonly Scratch _folder = new();
-    private readonly int _port = Ports.FreeInARow(16);
+    private readonly int _port = Ports.FreeInARow(20);
     private readonly List<(LoggedProcess Process, HttpNode Http)> _machines = [];
     private int _added;
 
@@ -66,6 +66,7 @@ public sealed class RestoredShopTests(ITestOutputHelper output) : IDisposable
         var (good, before) = (await CartsAsync(old), DateTimeOffset.UtcNow);
         await AddToEachCartAsync(old);
         await NextPointAsync();
+        var spoiled = DateTimeOffset.UtcNow;
         _machines.ForEach(machine => machine.Process.Kill());
 
         var nodes = Start(3, $"{Schedule}, restore-from = backups, restore-time = \"{before:O}\"");
@@ -76,6 +77,19 @@ public sealed class RestoredShopTests(ITestOutputHelper output) : IDisposable
         await AddToEachCartAsync(nodes);
         await NextPointAsync();
         Assert.Equal(2, (await backups.ListSpansAsync()).DistinctBy(span => span.ClusterId).Count());
+        var timelines = await backups.ListTimelinesAsync();
+        Assert.Equal(["", timelines[0].ClusterId], timelines.Select(timeline => timeline.ParentClusterId));
+
+        // After a later disaster, the undone minutes are refused, and the newest point is that of the restored shop.
+        var newest = await CartsAsync(nodes);
+        _machines.ForEach(machine => machine.Process.Kill());
+        Start(1, $"restore-from = backups, restore-time = \"{spoiled:O}\"");
+        await RealCluster.UntilAsync("the refusal", () => Task.FromResult(LineWith($"cluster {timelines[1].ClusterId} has left")));
+        _machines[^1].Process.Kill();
+        Assert.Equal(newest, await CartsAsync(Start(3, "restore-from = backups")));
+
+        string? LineWith(string words) =>
+            Array.Find(_machines[^1].Process.Log.Split('\n'), line => line.Contains(words, StringComparison.Ordinal));
 
         async Task NextPointAsync()
         {

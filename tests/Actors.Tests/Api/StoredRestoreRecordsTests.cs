@@ -1,6 +1,8 @@
+using Actors.Backups;
 using Actors.Clustering;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.TestKit;
 using Actors.Tests.TypedTests;
 using Actors.Typed;
 using Actors.Wire;
@@ -19,6 +21,7 @@ public sealed class StoredRestoreRecordsTests
         group.RaiseLevel(1, GroupLevel.EffectJumps);
         group.AcceptLoss();
         await new TypedGroup<string, long>(group).SubmitAsync("mail");
+        var plan = new BackupPlan { RestoreFrom = new SimBucket().Direct, Restore = new() { Time = DateTimeOffset.UnixEpoch } };
 
         Require("StoredRestoreRecords",
         [
@@ -30,6 +33,8 @@ public sealed class StoredRestoreRecordsTests
             Line("facts at level 5", FactsAt(GroupLevel.RestorePlans)),
             .. group.State.Select(pair => Pair("effect after a jump", pair)),
             Line("review of tokens", new TokenReview(5, 6, [7], [8]).ToOperation().Encode()),
+            Line("parent", ParentRecord.RowOf(new TimelineParent("a", "b", "c")).Value),
+            Line("order", RestoreOrder.RowOf(plan, new Manifest("b", "a", DateTimeOffset.UnixEpoch, Generation: 1, KeyId: "")).Value),
         ]);
     }
 

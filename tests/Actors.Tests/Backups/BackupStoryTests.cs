@@ -215,7 +215,9 @@ public sealed class BackupStoryTests : BackupStory
         Assert.Equal(lost.Id, Cluster.Await(Restore()).Id);
         Cluster.ShouldRead("saved");
         Cluster.Wait(10);
-        ShouldFail(Restore(), "bucket has backups of 2 clusters: name one with --cluster.*");
+        var child = Bucket.Backups[^1];
+        Begin();
+        Assert.Equal(child.Id, Cluster.Await(Restore()).Id);
     }
 
     [Fact, Gate]

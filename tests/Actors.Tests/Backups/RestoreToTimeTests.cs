@@ -154,8 +154,9 @@ public sealed class RestoreToTimeTests : IncrementStory
             Restore(new() { Time = second.Time }),
             $"bucket has backups of 2 clusters: name one with --cluster .* {first.ClusterId} .*, {second.ClusterId} .*");
         ShouldFail(Restore(new() { Cluster = "other" }), "bucket has no backup of everything of cluster 'other': .*");
+        ShouldFail(Restore(new() { Time = first.Time, Cluster = first.ClusterName }), "bucket has backups of 2 clusters: .*");
 
-        Cluster.Await(Restore(new() { Selection = Orders, Time = first.Time, Cluster = first.ClusterName }));
+        Cluster.Await(Restore(new() { Selection = Orders, Time = first.Time, Cluster = first.ClusterId }));
         Cluster.Await(Restore(new() { Selection = Orders, Time = second.Time, Cluster = second.ClusterId, As = "new" }));
         Assert.Equal(["first", "second"], [Get("orders"), Get("new")]);
     }
@@ -179,7 +180,7 @@ public sealed class RestoreToTimeTests : IncrementStory
     }
 
     [Fact, Gate]
-    public void A_point_has_the_time_of_most_clocks_and_times_rise_when_all_clocks_go_back()
+    public void A_point_has_the_time_of_most_clocks_and_times_rise_when_all_clocks_go_back_a_little()
     {
         BeginWithIncrements();
         Cluster["n2"].Machine.Clock.WallOffset += TimeSpan.FromSeconds(50);
@@ -187,7 +188,7 @@ public sealed class RestoreToTimeTests : IncrementStory
         Assert.InRange(Cluster.Await(BackUp(at: "n2")).Time, before.AddSeconds(-0.1), Now);
         var last = Save("earlier");
 
-        Cluster.Members.ToList().ForEach(member => member.Machine.Clock.WallOffset -= TimeSpan.FromHours(1));
+        Cluster.Members.ToList().ForEach(member => member.Machine.Clock.WallOffset -= TimeSpan.FromSeconds(50));
         var later = Save("later");
 
         Assert.InRange(later.Time - last.Time, TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(1));

@@ -130,7 +130,7 @@ public sealed class SharedTargetStoryTests : BackupStory
     [Theory, Gate]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_restore_asks_when_production_was_emptied_and_staging_has_keys(bool isStagingFirst)
+    public void An_emptied_production_restores_its_own_backup_and_a_new_cluster_asks_although_only_staging_has_keys(bool isStagingFirst)
     {
         if (!isStagingFirst)
             Save("real");
@@ -142,8 +142,10 @@ public sealed class SharedTargetStoryTests : BackupStory
             Save("real");
         foreach (var entry in Cluster.Await(Keys("stock").ScanAsync("")).Entries)
             Cluster.Await(Keys("stock").DeleteAsync(entry.Key.ToText()));
-        Cluster.Await(BackUp());
+        var emptied = Cluster.Await(BackUp());
 
+        Assert.Equal(emptied.Id, Cluster.Await(Restore(Stock with { As = "own" })).Id);
+        Begin(Small);
         ShouldFail(Restore(Stock), $"bucket has backups of 2 clusters: name one with --cluster.*{staging.Id}.*");
     }
 

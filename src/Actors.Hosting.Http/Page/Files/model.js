@@ -25,7 +25,7 @@ export const cluster = {
   /** @type {{group: string, kind: string, line: string}[]} */
   stuck: [],
   /**
-   * @type {?{ageSeconds: ?number, everySeconds: ?number, failure: string, awaitedRestore: string, twin: string,
+   * @type {?{ageSeconds: ?number, everySeconds: ?number, failure: string, awaitedRestore: string, twin: string, ignoredRestore: string,
    *   increments: ?{everySeconds: number, firstPointTime: ?string, ageSeconds: ?number, failure: string}}}
    */
   backup: null,

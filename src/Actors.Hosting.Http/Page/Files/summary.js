@@ -37,9 +37,9 @@ function showMargin() {
     lines.push(`and ${count(cluster.stuck.length - STUCK_SHOWN)} more, which 'actors status' lists`);
   if (lines.length === 0)
     wholeAt = performance.now();
-  const { failure, awaitedRestore, twin, increments } = cluster.backup ?? {};
+  const { failure, awaitedRestore, ignoredRestore, twin, increments } = cluster.backup ?? {};
   const lasting = [
-    awaitedRestore, twin, failure && `the last scheduled backup has failed: ${failure}`,
+    awaitedRestore, ignoredRestore, twin, failure && `the last scheduled backup has failed: ${failure}`,
     increments?.failure && `the last increment has failed: ${increments.failure}`,
   ].flatMap(line => line ? [line] : []);
   const shown = performance.now() - wholeAt < STUCK_AFTER_MS ? lasting : [...lasting, ...lines];

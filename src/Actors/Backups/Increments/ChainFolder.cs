@@ -51,5 +51,5 @@ internal sealed record StoredPoint(string Cluster, string Id, ChainFolder? Chain
 {
     public string Path => Chain is null ? Manifest.PathOf(Cluster, Id) : $"{Chain.Points}/{Id}{Manifest.Extension}";
 
-    public DateTimeOffset Time => PointTime.OfId(Id);
+    public DateTimeOffset Time { get; } = PointTime.OfId(Id);
 }

@@ -19,6 +19,8 @@ internal sealed record BackupLedger(IReadOnlyList<BackupSerial> Writers, long Fo
     /// <summary>So many fill half of a message of the root.</summary>
     public const int MostWriters = 1000;
 
+    public long Count => Writers is [.., var last] ? last.Number : 0;
+
     public static BackupLedger In(RootCopy copy, string key = Key) =>
         copy.Rows.TryGetValue(key, out var row) ? RootFields.Decode(row.Value, Read) : new([]);
 
@@ -30,7 +32,7 @@ internal sealed record BackupLedger(IReadOnlyList<BackupSerial> Writers, long Fo
         return adopted is "" || string.CompareOrdinal(id, adopted) <= 0;
     }
 
-    public BackupSerial NextOf(int writer) => new(writer, Writers is [.., var last] ? last.Number + 1 : 1);
+    public BackupSerial NextOf(int writer) => new(writer, Count + 1);
 
     public bool Has(BackupSerial serial) =>
         serial.Number <= Forgotten || Writers.Any(last => last.Writer == serial.Writer && last.Number >= serial.Number);

@@ -125,7 +125,7 @@ internal sealed class BackupRun(
         if (!IsInOwnTarget)
             return record;
         var isBroken = record.Base is "" || Increments is { NeedsBase: true, Failure: not "" };
-        var first = isBroken ? manifest.Time : record.FirstPointTime;
+        var first = isBroken || record.FirstPointTime > manifest.Time ? manifest.Time : record.FirstPointTime;
         return manifest.Cut is null ? record with { Base = "" } : record with { Base = manifest.Id, FirstPointTime = first };
     }
 

@@ -19,7 +19,10 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
 
     private readonly BackupSchedule _backups = new(parts.Time);
     private readonly BackupSchedule _increments = new(parts.Time);
+    private readonly NewestPoint _newest = new(self, metadata.Local, parts.Time);
+    private readonly long _startedAt = parts.Time.GetTimestamp();
     private string _whyNotRestored = "";
+    private bool _hasLoggedIgnoredRestore;
     private int? _process;
 
     public BackupPlan Plan => parts.Backups;
@@ -31,8 +34,8 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
         ? StatusOf(record) with
         {
             LastGoodId = record.LastGoodId,
-            LastGoodTime = record.LastGoodTime,
-            LastPointTime = new[] { record.LastGoodTime, Increments.LastGoodTime }.Max(),
+            LastGoodTime = _newest.BackupTime,
+            LastPointTime = _newest.Time,
         }
         : StatusOf(record);
 
@@ -47,7 +50,7 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
     private bool HasDataToSave => Copy.Groups.Keys.Any(ReservedGroups.HasUserData) && !AwaitsRestore;
 
     private BackupOwner? Owner => metadata.Local.Identity is { } identity
-        ? new BackupOwner(ClusterIdentity.TextOf(identity.Id), id => BackupLedger.HasRecorded(Copy, id))
+        ? new BackupOwner(ClusterIdentity.TextOf(identity.Id), id => BackupLedger.HasRecorded(Copy, id), ParentRecord.In(Copy))
         : null;
 
     private bool AwaitsRestore => RestoreRecord.In(Copy, RestoreRecord.First) is { Phase: not RestorePhase.Done };
@@ -59,7 +62,7 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
         if (Plan.IncrementEvery is not null)
             Repeat(BackupRecord.IncrementsKey, "the increment", IsIncrementDue, SaveIncrementAsync);
         if (Plan.RestoreFrom is not null)
-            self.Jobs.Repeat("restore at the first start", Pause, stop => AwaitsRestore ? RestoreFirstAsync(stop) : Task.CompletedTask);
+            self.Jobs.Repeat("restore at the first start", Pause, RestoreFirstAsync);
     }
 
     public Task<BackupSummary> BackupAsync(
@@ -95,7 +98,7 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
             RequireValid(options.Selection with { Name = options.As });
         return LockedAsync(
             "a restore",
-            (held, jobs) => NewRestore(held, jobs, from, progress).RunAsync(options, KeyOf()),
+            (held, jobs) => NewRestore(held, jobs, from, progress).RunAsync(options, KeyOf(), self.Time.GetTimestamp()),
             cancellation);
 
         string KeyOf() => !AwaitsRestore ? $"{RestoreRecord.Prefix}{options.Selection}/{options.As}"
@@ -129,6 +132,7 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
         IncrementFailure = Plan.IncrementEvery is null ? "" : Increments.Failure,
         FirstPointTime = record.Base is "" ? null : record.FirstPointTime,
         Twin = BackupLedger.In(Copy).Twin,
+        IgnoredRestore = RestoreOrder.WhyIgnored(Plan, Copy),
         Running = record.IsHeldIn(Copy) ? $"{record.Work} on {record.Node}" : "",
         AwaitedRestore = !AwaitsRestore ? "" : RestoreRecord.Awaited + (_whyNotRestored is [_, ..] why ? $": {why}" : ""),
     };
@@ -142,6 +146,8 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
 
     private bool IsBackupDue(BackupRecord record)
     {
+        if (_newest.IsAhead && record.Failure is "")
+            return HasDataToSave;
         var isNeeded = Plan.IncrementEvery is not null && Increments is { NeedsBase: true } wish && wish.Base == record.Base;
         var isUrgent = isNeeded || record.Failure.Length > 0;
         var interval = isUrgent && RetryAfter < Plan.Every ? RetryAfter : Plan.Every!.Value;
@@ -160,8 +166,13 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
     private void Repeat(string key, string what, Func<BackupRecord, bool> isDue, Func<BackupLock, Jobs, Task> work)
     {
         var lockName = key is BackupRecord.Key ? "a backup" : "an increment";
-        self.Jobs.Repeat($"make {what}", Pause, stop =>
-            isDue(BackupRecord.In(Copy, key)) ? LockedAsync(lockName, RunAsync, stop, key) : Task.CompletedTask);
+        self.Jobs.Repeat($"make {what}", Pause, async stop =>
+        {
+            if (key is BackupRecord.Key)
+                await _newest.ObserveAsync(stop).ConfigureAwait(false);
+            if (isDue(BackupRecord.In(Copy, key)))
+                await LockedAsync(lockName, RunAsync, stop, key).ConfigureAwait(false);
+        });
 
         async Task<bool> RunAsync(BackupLock held, Jobs jobs)
         {
@@ -201,8 +212,18 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
 
     private async Task RestoreFirstAsync(CancellationToken stop)
     {
-        if (!await LockedAsync("a restore", TryRestoreFirstAsync, stop).ConfigureAwait(false))
+        if (!AwaitsRestore)
+            LogIgnoredRestore();
+        else if (!await LockedAsync("a restore", TryRestoreFirstAsync, stop).ConfigureAwait(false))
             await self.Time.PauseAsync(RestorePause, stop).ConfigureAwait(false);
+    }
+
+    private void LogIgnoredRestore()
+    {
+        if (_hasLoggedIgnoredRestore || RestoreOrder.WhyIgnored(Plan, Copy) is not [_, ..] line)
+            return;
+        _hasLoggedIgnoredRestore = true;
+        parts.Log.Warning("{0}", line);
     }
 
     private async Task<bool> TryRestoreFirstAsync(BackupLock held, Jobs jobs)
@@ -212,7 +233,7 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
         try
         {
             var run = NewRestore(held, jobs, Plan.RestoreFrom!, progress: null);
-            var restored = await run.RunAsync(Plan.Restore ?? new(), RestoreRecord.First).ConfigureAwait(false);
+            var restored = await run.RunAsync(Plan.Restore ?? new(), RestoreRecord.First, _startedAt).ConfigureAwait(false);
             var source = BackupSummary.SourceOf(restored.ClusterName, restored.ClusterId, restored.Time);
             Log($"backup {restored.Id} {source}, is restored: actors.restore-from is ignored from now on", restored);
             return true;

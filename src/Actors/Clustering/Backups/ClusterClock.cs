@@ -1,3 +1,4 @@
+using Actors.Backups;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -8,17 +9,14 @@ namespace Actors.Clustering;
 internal static class ClusterClock
 {
     /// <summary>A clock gets no warning within this distance.</summary>
-    public static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan Tolerance = PointTime.Tolerance;
 
     private const int Tries = 20;
 
-    /// <summary>A point that is further ahead came from wrong clocks, and must not hold the later ones back for so long.</summary>
-    private static readonly TimeSpan LongestLead = TimeSpan.FromDays(1);
-
-    /// <summary>The date for a point, in the milliseconds of its id. It follows the earlier ones, even if the clocks went back.</summary>
+    /// <summary>The date for a point, in the milliseconds of its id. It follows the earlier ones, unless these are far ahead.</summary>
     public static DateTimeOffset DateOf(DateTimeOffset now, IEnumerable<DateTimeOffset> earlier)
     {
-        var least = earlier.Where(time => time - now <= LongestLead).Select(time => time.ToUnixTimeMilliseconds() + 1);
+        var least = earlier.Where(time => time - now <= Tolerance).Select(time => time.ToUnixTimeMilliseconds() + 1);
         return DateTimeOffset.FromUnixTimeMilliseconds(least.Append(now.ToUnixTimeMilliseconds()).Max());
     }
 

@@ -57,10 +57,13 @@ internal sealed class CutSaver(IGroupHost self, ClusterMetadata metadata, NodePa
     /// <param name="serial">The end of its id.</param>
     public Manifest Begin(BackupRepository repository, string serial, long generation)
     {
-        var id = $"{Manifest.IdOf(Cut.Time, (int)(Cut.Id & 0xffff))}-{serial}";
+        var root = Cut.Layout.Root;
+        var earlierIncrements = BackupSerial.IsOfIncrement(serial) ? 0 : BackupLedger.In(root, BackupLedger.IncrementsKey).Count;
+        var id = $"{Manifest.IdOf(Cut.Time, (int)(Cut.Id & 0xffff))}{PointOrder.DigitsFor(earlierIncrements)}-{serial}";
         return new Manifest(id, repository.Owner!.ClusterId, Cut.Time, generation, repository.Cipher.KeyId)
         {
             ClusterName = parts.Disk?.Cluster ?? "",
+            Parent = ParentRecord.In(root),
             Selection = _options.Selection,
             LeftOut = [.. Cut.LeftOut],
             Retired = Cut.Retired.Any() ? [.. Cut.Retired] : null,

@@ -14,11 +14,15 @@ internal sealed class RestoreRun(
 {
     private static readonly TimeSpan FarFromTime = TimeSpan.FromMinutes(5);
 
+    /// <summary>A point that is named may be dated so far ahead, as by a hardware clock in local time.</summary>
+    private static readonly TimeSpan LongestLead = TimeSpan.FromDays(1);
+
     private readonly List<string> _warnings = [];
     private readonly Dictionary<string, RetiredGroup> _retired =
         RetiredGroup.In(metadata.Local.Copy).Where(each => each.IsRetired).DistinctBy(each => each.Name).ToDictionary(each => each.Name);
 
     private readonly Dictionary<string, byte[]> _firstKeys = [];        // of each chunk, from the check before the fill
+    private readonly List<RootRow> _finalRows = [];
     private Chain _chain = null!;
     private Manifest _manifest = null!;
     private List<RestoreTarget> _targets = [];
@@ -26,8 +30,11 @@ internal sealed class RestoreRun(
     private RootCopy Root => metadata.Local.Copy;
 
     /// <param name="key">The key of its <see cref="RestoreRecord"/>.</param>
-    public async Task<BackupSummary> RunAsync(RestoreOptions options, string key)
+    /// <param name="orderedAt">The timestamp at which the node got the options.</param>
+    public async Task<BackupSummary> RunAsync(RestoreOptions options, string key, long orderedAt)
     {
+        if (options.Time is { } time)
+            await RequirePassedAsync(time, orderedAt).ConfigureAwait(false);
         var record = RestoreRecord.In(Root, key) is { Phase: not RestorePhase.Done } open ? open : new RestoreRecord(key);
         var continues = record.Phase is RestorePhase.Ending && options is { Backup: null, Time: null };
         _chain = await repository.ChooseAsync(continues ? options with { Backup = record.Backup } : options, stop).ConfigureAwait(false);
@@ -37,6 +44,7 @@ internal sealed class RestoreRun(
         if (record.Backup == _manifest.Id && record.Fingerprint != options.Fingerprint)
             throw Refused($"an interrupted restore of backup {record.Backup} has skipped or mapped other parts: give the same again");
         await SelectAsync(options).ConfigureAwait(false);
+        await NoteOriginAsync(options, key).ConfigureAwait(false);
         var earlier = record;
         var needsKeys = options.Replace || _targets.Exists(target => !target.Exists);
         var beginsAgain = record.Phase is RestorePhase.Ending && needsKeys;     // the groups may have served since, or were deleted
@@ -70,6 +78,17 @@ internal sealed class RestoreRun(
         }
     }
 
+    // The moment of the order counts. Otherwise the repeated tries of actors.restore-from would only wait for a wrong time to come.
+    private async Task RequirePassedAsync(DateTimeOffset time, long orderedAt)
+    {
+        var (median, _) = await ClusterClock.ReadAsync(self, stop).ConfigureAwait(false);
+        if (time - (median - self.Time.GetElapsedTime(orderedAt)) > ClusterClock.Tolerance)
+        {
+            throw Refused($"{time:u} had not come yet when the restore was ordered: check the zone of --time or actors.restore-time, "
+                + "because Z means UTC, and a local time needs its offset, such as +01:00");
+        }
+    }
+
     private async Task SelectAsync(RestoreOptions options)
     {
         var mapping = new RestoreMapping(_chain, options, new LayerReader(repository, StepMeter.Silent, stop), catalog?.Reader, Exists);
@@ -94,6 +113,28 @@ internal sealed class RestoreRun(
                 || RestoreTarget.IsInCluster(self, Root, name, isKeyspace: true));
     }
 
+    private async Task NoteOriginAsync(RestoreOptions options, string key)
+    {
+        if (key == RestoreRecord.First)
+            _finalRows.Add(RestoreOrder.RowOf(parts.Backups, _manifest));
+        if (options.Selection.Scope is BackupScope.All && _manifest.ClusterId != repository.Owner?.ClusterId)
+            _finalRows.Add(ParentRecord.RowOf(await repository.ParentAtAsync(_manifest, stop).ConfigureAwait(false)));
+    }
+
+    private void RequireLaterClock(RestoreOptions options)
+    {
+        var now = self.Time.GetUtcNow();
+        var lead = _manifest.Time - now;
+        if (lead <= ClusterClock.Tolerance)
+            return;
+        var line = $"the clock of {self.Id} says {now:u}, before the backup: correct it, because it sets the later revisions";
+        if (lead > LongestLead)
+            throw Refused($"{line}; if it is right, name a time that has passed with --time or actors.restore-time");
+        if (options.Backup is null)
+            throw Refused($"{line}; if it is right, name the point {_manifest.Id} with --backup or actors.restore-backup");
+        _warnings.Add($"the backup is dated ahead of the clock of {self.Id}, which says {now:u}: revisions and offsets may repeat");
+    }
+
     // An earlier try may have closed only some groups, and clients may have written to the others.
     private async Task PrepareAsync(RestoreOptions options, RestoreRecord earlier)
     {
@@ -113,8 +154,7 @@ internal sealed class RestoreRun(
 
     private async Task CheckAndCreateAsync(RestoreOptions options, RestoreRecord earlier)
     {
-        if (self.Time.GetUtcNow() is var now && now < _manifest.Time - ClusterClock.Tolerance)
-            throw Refused($"the clock of {self.Id} says {now:u}, before the backup: correct it, because it sets the later revisions");
+        RequireLaterClock(options);
         var missing = _targets.FindAll(target => !target.Exists);
         var isFirst = earlier.Key == RestoreRecord.First;
         var definitions = missing.ConvertAll(target => SavedDefinitions.For(self, catalog, target, AdviceFor(target)));
@@ -262,8 +302,8 @@ internal sealed class RestoreRun(
         await RecordAsync(record with { Phase = RestorePhase.Ending }).ConfigureAwait(false);
         await Task.WhenAll(_targets.Select(target => target.EndAsync(record.Id, isFilled: true))).ConfigureAwait(false);
         var formerCopies = _targets.Where(target => !target.IsCopy && RestoredCopy.In(Root, target.Name) is not null);
-        await RecordAsync(record with { Phase = RestorePhase.Done }, formerCopies.Select(target => RestoredCopy.TombstoneOf(target.Name)))
-            .ConfigureAwait(false);
+        _finalRows.AddRange(formerCopies.Select(target => RestoredCopy.TombstoneOf(target.Name)));
+        await RecordAsync(record with { Phase = RestorePhase.Done }, _finalRows).ConfigureAwait(false);
     }
 
     private Task FillAsync(UInt128 id)

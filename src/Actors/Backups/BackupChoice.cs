@@ -63,8 +63,10 @@ internal sealed class BackupChoice(BackupRepository repository, RestoreOptions o
     // A child with another name, or beside a parent that still saves, may be a copy for staging.
     private bool HasSuccessor(ClusterTimeline parent)
     {
+        if (parent.IsOwn || PointOrder.HasTwins(parent.Points))
+            return false;       // a child continues only one of two twins
         var children = _timelines.Where(child => child.Parent?.ClusterId == parent.Id && child.Name == parent.Name);
-        return !parent.IsOwn && children.Any(child => !parent.HasSavedSince(child.Parent!));
+        return children.Any(child => !parent.HasSavedSince(child.Parent!));
     }
 
     /// <summary>The cluster and its ancestors, as far as the target has them.</summary>

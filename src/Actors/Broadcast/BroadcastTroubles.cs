@@ -20,7 +20,7 @@ internal static class BroadcastTroubles
     public static string OtherOrderer(GroupId group, NodeId other) =>
         $"broadcast group '{group}' has a log here, but not on {other}, so the two do not hear each other: give {other} the same settings";
 
-    /// <summary>The advice for a group whose fixed members are not the nodes of the cluster. It fits code and HOCON.</summary>
+    /// <summary>The advice for fixed members that differ from the nodes of the cluster. It fits code and HOCON.</summary>
     public static string ChangeMembers(BroadcastSettings group)
     {
         var spec = group.Spec;

@@ -17,6 +17,7 @@ public sealed class RestoreOperatorTests(ITestOutputHelper output)
     private Site _running = null!;
 
     [Theory, Gate, Seeds(12)]
+    [InlineData(40)]        // the child of one twin was taken for the successor of both
     public void Each_restore_gives_the_wanted_history_or_a_refusal_with_advice_that_leads_there(int seed)
     {
         using var world = new TimelineWorld(seed);

@@ -16,11 +16,14 @@ internal readonly record struct IdRecord(long Highest, long Deleted, long Remove
     /// <summary>The log time of the last event in seconds since 1970. It is 0 before the fifth level.</summary>
     public long WrittenAt { get; init; }
 
-    /// <summary>The number of its events. Only an import keeps this and the next value, and any other change drops them.</summary>
+    /// <summary>The number of its events. Only an import keeps this and the next values, and any other change drops them.</summary>
     public long ImportedEvents { get; init; }
 
     /// <inheritdoc cref="Import.IdSummary.SnapshotSum"/>
     public long ImportedSnapshotSum { get; init; }
+
+    /// <inheritdoc cref="Import.IdSummary.EventSum"/>
+    public long ImportedEventSum { get; init; }
 
     public static IdRecord? Of(IStateReader state, ReadOnlySpan<byte> id)
     {
@@ -32,6 +35,7 @@ internal readonly record struct IdRecord(long Highest, long Deleted, long Remove
             WrittenAt = reader.Remaining > 0 ? reader.Int64() : 0,
             ImportedEvents = reader.Remaining > 0 ? reader.Int64() : 0,
             ImportedSnapshotSum = reader.Remaining > 0 ? reader.Int64() : 0,
+            ImportedEventSum = reader.Remaining > 0 ? reader.Int64() : 0,
         };
     }
 
@@ -51,6 +55,8 @@ internal readonly record struct IdRecord(long Highest, long Deleted, long Remove
         {
             writer.Int64(ImportedEvents);
             writer.Int64(ImportedSnapshotSum);
+            if (state.Level >= JournalMachine.SeventhLevel)
+                writer.Int64(ImportedEventSum);
         }
 
         state.Put(JournalKeys.Id(id), writer.ToArray());

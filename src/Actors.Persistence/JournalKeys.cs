@@ -16,6 +16,9 @@ internal static class JournalKeys
     private const byte SubscriptionsKind = (byte)'a', KeptKind = (byte)'d', KeptSinceKind = (byte)'f', PartHoldersKind = (byte)'q';
     private const byte KeptRangeKind = (byte)'l', ImportKind = (byte)'y';
 
+    /// <summary>The range of all kinds.</summary>
+    public static (byte[] From, byte[] To) All => ([(byte)'a'], [(byte)'z' + 1]);
+
     /// <summary>The last place of an event, and that of an id.</summary>
     public static byte[] Counters => [CountersKind];
 

@@ -41,6 +41,9 @@ internal enum JournalRequest : byte
     /// <summary>Some <see cref="Import.ImportStep"/>s. From the sixth level on.</summary>
     Import = 15,
 
+    /// <summary>Empties a journal that an import has filled. From the seventh level on.</summary>
+    DiscardImport = 16,
+
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,
@@ -56,4 +59,5 @@ internal enum JournalRequest : byte
     IsSubscriptionAtRest = 76,
     ReadImport = 77,
     ReadSummaries = 78,
+    ReadSummariesWithSums = 79,
 }

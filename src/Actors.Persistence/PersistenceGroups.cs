@@ -110,6 +110,20 @@ internal sealed class PersistenceGroups : IExtension
         return new JournalGroups([.. clients], Settings.NumberSettingOf(first), () => import?.ClosesJournal is true);
     }
 
+    /// <summary>A client of a journal's first group; null when this node has not started it.</summary>
+    public JournalClient? FindJournal(string first)
+    {
+        lock (_lock)
+            return _journals.TryGetValue(first, out var known) ? new JournalClient(known.Group, TimeProvider.System, NewsPatience) : null;
+    }
+
+    /// <summary>True when the actors that name no plugin use this journal.</summary>
+    public bool IsDefault(string first)
+    {
+        var plugin = _system.Settings.Config.GetString("akka.persistence.journal.plugin");
+        return Settings.Ids.Contains(plugin) && Settings.GroupOf(plugin) == first;
+    }
+
     private IReplicatedGroup GroupOf(string name, string first, TimeSpan keepsFor)
     {
         lock (_lock)
@@ -119,6 +133,8 @@ internal sealed class PersistenceGroups : IExtension
                 _journals[name] = known = (Start<JournalMachine>(name, nameof(PersistenceHosting.WithReplicatedPersistence)), first);
                 var client = new JournalClient(known.Group, TimeProvider.System, NewsPatience);
                 KeptEventExpiry.Start(client, keepsFor, Jobs, TimeProvider.System);
+                if (name == first)
+                    SqlImports.Of(_system).Watch(client, Jobs);
             }
 
             return known.First == first

@@ -6,6 +6,7 @@ using Actors.Persistence.Members;
 using Actors.Persistence.Monitoring;
 using Actors.Replication;
 using Actors.Timing;
+using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using Akka.Event;
@@ -59,6 +60,8 @@ public static class PersistenceHosting
             .AddSetup(new GroupSetup<JournalMachine>(group))
             .AddSetup(new JournalViews(JournalView.AllOf, () => new JournalMachine()))
             .AddSetup(new MemberReporter(MemberMonitor.ReportAsync, system => SqlImports.Of(system).Report()))
+            .AddSetup(new MemberReadiness(WhyShutOut))
+            .AddSetup(new ImportDiscarder(ImportDiscard.Start))
             .AddStartup((system, _) =>
             {
                 if (MemberMonitor.IsMember(system))
@@ -106,9 +109,11 @@ public static class PersistenceHosting
             .AddSetup(new FastFailover.Wanted())
             .AddSetup(new Gates(SystemClock.Instance))
             .AddSetup(new HeldJoins())
-            .AddSetup(new MemberReadiness(system => system.HasExtension<FastFailover>() ? FastFailover.Of(system).WhyShutOut : null))
             .WithHealthCheck("failover", (system, _, _) => Task.FromResult(FastFailover.Of(system).Health), tags: ["replication"]);
     }
+
+    private static string? WhyShutOut(ActorSystem system) =>
+        SqlImports.Of(system).Refusal() ?? (system.HasExtension<FastFailover>() ? FastFailover.Of(system).WhyShutOut : null);
 
     /// <summary>True when the application has set where sharding remembers entities. Akka.Hosting adds Akka's defaults to the same configuration, and they do not count.</summary>
     private static bool SetsStore(Config config)

@@ -27,6 +27,7 @@ public sealed class StoredRecordsTests
                 .. await SecondLevelAsync(), .. await MarksAsync(), .. await ThirdLevelAsync(), .. await ProjectionsAsync(),
                 .. await RosterAsync(), .. await FifthLevelAsync(), .. await SubscriptionsAsync(), .. await RecoveriesAsync(),
                 .. await KeptRangeAsync(), .. await BatchPartsAsync(), .. await RestAsync(), .. await ImportAsync(),
+                .. await SecondImportAsync(),
             ]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
@@ -140,6 +141,21 @@ public sealed class StoredRecordsTests
         var byType = new Wire.ByteWriter();
         PayloadCodec.WritePayloadHeader(byType, id: null, "Type", "json");
         return [.. Records("journal with an import", group), Line("header of a payload without a serializer's id", byType.Written)];
+    }
+
+    private static async Task<IEnumerable<string>> SecondImportAsync()
+    {
+        var group = new AppliedGroup(new JournalMachine());
+        group.RaiseLevel(JournalMachine.SeventhLevel);
+        var journal = new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(1));
+        var writer = new ImportWriter(journal, token: 7);
+        await writer.ClaimAsync(switches: false);
+        await writer.SubmitAsync(ImportStep.Copied, 71);
+        await journal.SubmitAsync(DiscardCommand.Of(ImportPhase.Importing, lastPlace: 71));
+        await writer.ClaimAsync(switches: false);
+        await writer.PutAsync(new Row("a", 1, Bytes(8)) { Place = 70 });
+        await writer.SetEventSumAsync("b", 5);
+        return Records("journal with a second import", group);
     }
 
     private static async Task<IEnumerable<string>> BatchPartsAsync()

@@ -58,7 +58,8 @@ internal static class ApplicationSummary
         [
             .. from seen in reports.SelectMany(each => each.Report.Sql?.Imports ?? []).GroupBy(import => import.Journal)
                orderby seen.Key
-               select seen.MaxBy(import => (import.State == ImportStates.Diverged, import.Runs, import.Trouble.Length > 0))!,
+               let planned = seen.Where(import => import.State != ImportStates.Unfinished).DefaultIfEmpty(seen.First())
+               select planned.MaxBy(import => (import.State == ImportStates.Diverged, import.Runs, import.Trouble.Length > 0))!,
         ];
         return imports.Count > 0 ? imports : null;
     }

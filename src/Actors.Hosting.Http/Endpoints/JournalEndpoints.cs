@@ -45,7 +45,21 @@ internal static class JournalEndpoints
             r => MarkAsync(r, isSkipped: false)) { Parameters = [Required("id"), "reason"], Answer = Json<MarkList>() },
         new("POST", Journal + "/verify", Right.Operate, "verifyImport", "Compares a journal with the database of its import.", VerifyAsync)
         { Answer = Json<ImportVerification>() },
+        new("DELETE", Journal + "/import", Right.Operate, "discardImport",
+            "Empties a journal that an import has filled. After the switch, events must be the number of all its events.", DiscardAsync)
+        { Parameters = [Number("events")], Answer = Json<DiscardedImport>() },
     ];
+
+    private static async Task DiscardAsync(ApiRequest request)
+    {
+        var system = request.Get<ActorSystem>();
+        var query = new Query(request.Context, "events");
+        long? confirmed = query.Has("events") ? query.Number("events", 0, long.MaxValue, 0) : null;
+        var discarder = system.Settings.Setup.Get<ImportDiscarder>().GetOrElse(null!);
+        var running = discarder?.Start(system, request.GroupName, confirmed) ?? throw new ProblemException(Problem.NoSuchGroup(
+            $"this node has no journal '{request.GroupName}': ask a node of the application, or use 'actors group delete' on plain nodes"));
+        await request.Context.AnswerAsync(await running);
+    }
 
     private static async Task VerifyAsync(ApiRequest request)
     {

@@ -117,7 +117,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
         new("GET", "/v1/application", Right.Read, "getApplication",
             "Reports the processes, Akka's members, shard regions and evictions. It needs no quorum, and leaves out a process that is "
             + "silent for a second. The reason of an eviction is silent, ended, broken-link, blocked-pool, downed or unknown. The state "
-            + "of an import is copying, comparing, ready, switching, switched or diverged.",
+            + "of an import is copying, comparing, ready, switching, switched, diverged, waiting, refused or unfinished.",
             r => r.Get<ApplicationEndpoint>().GetAsync(r.Context)) { Answer = Json<ApplicationDocument>() },
     ];
 

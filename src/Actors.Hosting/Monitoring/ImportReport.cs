@@ -28,4 +28,13 @@ internal static class ImportStates
 
     /// <summary>Somebody has written to the database after the switch.</summary>
     public const string Diverged = "diverged";
+
+    /// <summary>The actors of a process wait until the journal says that they may use SQL.</summary>
+    public const string Waiting = "waiting";
+
+    /// <summary>The journal has switched, and a process was started without the switch.</summary>
+    public const string Refused = "refused";
+
+    /// <summary>The journal has stored an import that this process lacks.</summary>
+    public const string Unfinished = "unfinished";
 }

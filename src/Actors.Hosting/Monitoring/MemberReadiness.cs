@@ -3,7 +3,7 @@ using Akka.Actor.Setup;
 
 namespace Actors.Hosting.Monitoring;
 
-/// <summary>Lets fast failover fail the probes of a process that gets no lease, although other members do.</summary>
+/// <summary>Fails the probes of a process that gets no lease although other members do, or whose actors an import shuts out.</summary>
 internal sealed class MemberReadiness(Func<ActorSystem, string?> whyShutOut) : Setup
 {
     private readonly Func<ActorSystem, string?> _whyShutOut = whyShutOut;

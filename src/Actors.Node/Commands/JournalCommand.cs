@@ -5,7 +5,7 @@ using Actors.Hosting.Journals;
 
 namespace Actors.Node.Commands;
 
-/// <summary><c>actors journal list|ids|events|snapshots|payload|skip|unskip|verify</c>.</summary>
+/// <summary><c>actors journal list|ids|events|snapshots|payload|skip|unskip|verify|discard-import</c>.</summary>
 internal static class JournalCommand
 {
     private const string DefaultJournal = "persistence";
@@ -20,6 +20,7 @@ internal static class JournalCommand
         Mark(terminal, "skip", "Marks an event as skipped, so that recoveries and queries pass over it", isSkipped: true),
         Mark(terminal, "unskip", "Takes back the mark of a skipped event", isSkipped: false),
         Verify(terminal),
+        DiscardImport(terminal),
     };
 
     private static Command List(Terminal terminal)
@@ -105,6 +106,19 @@ internal static class JournalCommand
 
         static string[] Row(string side, RowTally tally) =>
             [side, TextTable.Number(tally.Events), TextTable.Number(tally.Snapshots), tally.Hash];
+    }
+
+    private static Command DiscardImport(Terminal terminal)
+    {
+        const string Description = "Removes all events and snapshots of a journal that imports from SQL, so that it can begin again";
+        const string Confirms = "After the switch: the number of all events in the journal, to confirm their loss";
+        var events = NumberOption.Create<long>("--events", Confirms, otherwise: null, min: 0, max: long.MaxValue);
+        return OfJournal(terminal, "discard-import", Description, [events], async (context, path) =>
+        {
+            var query = context.Parsed.GetValue(events) is { } confirmed ? $"?events={confirmed}" : "";
+            var result = (await context.Client.RequireAsync(HttpMethod.Delete, $"{path}/import{query}")).As<DiscardedImport>();
+            return terminal.Print($"the import is discarded, with {TextTable.Number(result.Events)} events");
+        }, timeoutSeconds: TimeSpan.FromHours(1).TotalSeconds);
     }
 
     /// <summary>A command with the option <c>--journal</c>. <paramref name="run"/> gets the path of that journal.</summary>

@@ -16,19 +16,25 @@ internal sealed class IdRepair(SqlSource sql, ImportTarget journal, long token, 
         var writer = new ImportWriter(journal.Client, token);
         var theirs = await sql.NumbersAsync(id, copied, stop).ConfigureAwait(false);
         var ours = await journal.SummaryAsync(id).ConfigureAwait(false);
-        var left = ours.Events;
+        var left = ours with { Deleted = Math.Max(ours.Deleted, theirs.Deleted) };
         await foreach (var deleted in journal.EventsAsync(id, Math.Min(theirs.Deleted, ours.Highest)).ConfigureAwait(false))
         {
             await writer.RemoveAsync(deleted).ConfigureAwait(false);
-            left--;
+            left = left with { Events = left.Events - 1, EventSum = left.EventSum - IdSummary.HashOfEvent(deleted.Place, deleted.Content) };
         }
 
-        if (left != theirs.Events || theirs.Highest != ours.Highest || theirs.Deleted < ours.Deleted)
+        if (left.Numbers != theirs)
         {
             await writer.FlushAsync().ConfigureAwait(false);
             var pairs = Row.Pairs(sql.Events.OfIdAsync(id, theirs, copied, stop), journal.EventsAsync(id, ours.Highest), row => row.Number);
+            var sum = 0L;
             await foreach (var pair in pairs.ConfigureAwait(false))
+            {
                 await writer.MendAsync(pair).ConfigureAwait(false);
+                sum += pair.Sql is { } row ? IdSummary.HashOfEvent(row.Place, row.Content) : 0;
+            }
+
+            await writer.SetEventSumAsync(id, sum).ConfigureAwait(false);
         }
 
         await writer.SetNumbersAsync(id, theirs).ConfigureAwait(false);

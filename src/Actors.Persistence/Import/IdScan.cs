@@ -1,7 +1,7 @@
 namespace Actors.Persistence.Import;
 
 /// <summary>Scans each table once, and finds the ids that have another <see cref="IdSummary"/> in the journal.</summary>
-/// <remarks>This finds what leaves no new ordering: late commits, deletions, and all changes of snapshots.</remarks>
+/// <remarks>This finds what leaves no new ordering: late commits, replaced rows, deletions, and all changes of snapshots.</remarks>
 internal sealed class IdScan
 {
     /// <summary>Further ids are left to the next scan, so that the memory is bounded.</summary>
@@ -27,11 +27,16 @@ internal sealed class IdScan
     public static async Task<IdScan> RunAsync(SqlSource sql, ImportTarget journal, CancellationToken stop)
     {
         var (scan, state) = (new IdScan(sql, journal, stop), await journal.StateAsync().ConfigureAwait(false));
-        var numbers = new Part(ids => sql.Events.SummariesAsync(ids, state.Copied, stop), all => all.Numbers, scan.OtherNumbers);
+        var numbers = new Part(ids => sql.Events.SummariesAsync(ids, state.Copied, stop), NumbersOf, scan.OtherNumbers);
         var snapshots = new Part(ids => sql.SnapshotSummariesAsync(ids, stop), all => all.Snapshots, scan.OtherSnapshots);
-        await scan.CompareAsync(numbers, state.IdsWithNumbers).ConfigureAwait(false);
-        await scan.CompareAsync(snapshots, state.IdsWithSnapshots).ConfigureAwait(false);
-        return scan;
+        return await sql.Timeouts.MeasureScanAsync(async () =>
+        {
+            await scan.CompareAsync(numbers, state.IdsWithNumbers).ConfigureAwait(false);
+            await scan.CompareAsync(snapshots, state.IdsWithSnapshots).ConfigureAwait(false);
+            return scan;
+        }).ConfigureAwait(false);
+
+        IdSummary NumbersOf(IdSummary all) => journal.HasEventSums ? all.Numbers : all.Numbers with { EventSum = 0 };
     }
 
     /// <param name="expected">How many ids have this part in the journal.</param>
@@ -85,7 +90,7 @@ internal sealed class IdScan
     {
         public void Compare(string id, IdSummary theirs, IdSummary ours)
         {
-            if (theirs != Of(ours) && Differing.Count < MaxIds)
+            if (Of(theirs) != Of(ours) && Differing.Count < MaxIds)
                 Differing.Add(id);
         }
     }

@@ -44,17 +44,31 @@ internal sealed class ImportPlan
 
     public void Refuse() => _isRefused = true;
 
+    /// <summary>The copy may read a standby. The switch reads the databases that the plugins have written.</summary>
     /// <exception cref="ConfigurationException">The settings lack the name of a table or column, or the driver is unknown.</exception>
     public SqlSource Open(Config config, TimeProvider time)
     {
         var ((journal, store), rate) = (Options.Source, new RowRate(Options.RowsPerSecond, time));
-        var events = new SqlEvents(_database, journal, SettingsOf(journal, SqlPlugins.Stock.Journal), _readsTagColumn, rate);
+        var timeouts = new SqlTimeouts(time);
+        var ofSnapshots = Options.SnapshotDatabase ?? _database;
+        var stock = SqlPlugins.Stock;
+        var events = new SqlEvents(DatabaseOf(journal, _database), journal, SettingsOf(journal, stock.Journal), _readsTagColumn, rate);
         var snapshots = HasSnapshots
-            ? new SqlSnapshots(Options.SnapshotDatabase ?? _database, store, SettingsOf(store, SqlPlugins.Stock.SnapshotStore), rate)
+            ? new SqlSnapshots(DatabaseOf(store, ofSnapshots), store, SettingsOf(store, stock.SnapshotStore), rate)
             : null;
-        return new SqlSource(events, snapshots, rate);
+        var otherEvents = SqlPlugins.Journals(config).Except([journal])
+            .Select(id => new SqlTable(DatabaseOf(id, _database), id, SettingsOf(id, stock.Journal), "journal"));
+        var otherSnapshots = SqlPlugins.SnapshotStores(config).Except([store])
+            .Select(id => new SqlTable(DatabaseOf(id, ofSnapshots), id, SettingsOf(id, stock.SnapshotStore), "snapshot"));
+        return new SqlSource(events, snapshots, rate, timeouts)
+        {
+            SharesEvents = otherEvents.Any(events.Rows.IsSame),
+            SharesSnapshots = snapshots is not null && otherSnapshots.Any(snapshots.Rows.IsSame),
+        };
 
-        Config SettingsOf(string id, string stock) => config.GetConfig(id).SafeWithFallback(config.GetConfig(stock));
+        SqlDatabase DatabaseOf(string id, DbDataSource source) => new(source, config, id, isOfPlugin: Options.Switch, timeouts);
+
+        Config SettingsOf(string id, string defaults) => config.GetConfig(id).SafeWithFallback(config.GetConfig(defaults));
     }
 }
 

@@ -7,13 +7,18 @@ namespace Actors.Persistence.Import;
 
 /// <summary>What a node knows of an import, for the status, the metrics and the log.</summary>
 /// <param name="otherJournals">The SQL journals that no import reads.</param>
-internal sealed class ImportProgress(SqlImportOptions options, IReadOnlyList<string> otherJournals, TimeProvider time, ILoggingAdapter log)
+internal sealed class ImportProgress(
+    SqlImportOptions options, IReadOnlyList<string> otherJournals, SqlTimeouts timeouts, TimeProvider time, ILoggingAdapter log)
 {
     private const string Diverged =
-        "SQL was written after the switch, and the journal lacks that: find and stop the writer, which runs without Switch = true";
+        "SQL was written after the switch, and the journal lacks that: find and stop the writer. "
+        + "If you have gone back to SQL, start without Switch = true";
 
     /// <summary>The comparison follows the copy, so it is never quite at the end of a busy database.</summary>
     private const long SecondsOfRowsBehind = 5;
+
+    /// <summary>A round of the copy takes about a second.</summary>
+    private const double MaxReadyLagSeconds = 10;
 
     private readonly Lock _lock = new();
     private volatile string _trouble = "";
@@ -73,10 +78,20 @@ internal sealed class ImportProgress(SqlImportOptions options, IReadOnlyList<str
     /// <param name="claimedAt">The beats after the claim. The answer to an earlier beat may come late.</param>
     public bool ShowsOtherOwner(long token, long claimedAt) => State is var state && state.Beats >= claimedAt && state.Owner != token;
 
+    /// <summary>This node has claimed the import.</summary>
+    public void Begin()
+    {
+        timeouts.EndSilence();
+        if (State.Copied == 0)
+            _caughtUpAt = 0;
+    }
+
     /// <param name="start">The timestamp at which the database had no further events.</param>
     public void CaughtUp(long start) => _caughtUpAt = start;
 
     public void Scanned(long start) => _scannedAt = start;
+
+    public void ForgetScan() => _scannedAt = 0;
 
     public void Succeed() => _trouble = "";
 
@@ -99,7 +114,15 @@ internal sealed class ImportProgress(SqlImportOptions options, IReadOnlyList<str
             _hasLoggedDivergence = true;
         }
 
-        _trouble = options.Switch ? "" : "a node still uses SQL after the switch: start it with Switch = true";
+        Succeed();
+    }
+
+    /// <summary>For a process whose actors must not use SQL now.</summary>
+    public ImportReport ReportHeld(string node, string obstacle, bool isRefused)
+    {
+        var word = isRefused ? ImportStates.Refused : ImportStates.Waiting;
+        string[] lines = [$"{Subject} on {node}: {obstacle}"];
+        return new ImportReport(options.Group, word, Runs: false, State.Events, LagSeconds: null, obstacle, lines);
     }
 
     /// <param name="runs">True when this node owns the import.</param>
@@ -108,7 +131,9 @@ internal sealed class ImportProgress(SqlImportOptions options, IReadOnlyList<str
         var (state, trouble) = (State, _trouble);
         runs &= state.Phase is ImportPhase.Importing;
         double? lag = runs && _caughtUpAt != 0 ? Math.Round(time.GetElapsedTime(_caughtUpAt).TotalSeconds, 1) : null;
-        var (word, line) = Describe(state, lag);
+        if (runs && trouble.Length == 0 && timeouts.IsStuck)
+            trouble = Invariant($"it has read no row for {timeouts.Silence.TotalSeconds:0} s: check the database and the way to it");
+        var (word, line) = Describe(state, lag, isFailing: trouble.Length > 0);
         List<string> lines = [runs ? $"{Subject} on {node}: {line}" : $"{Subject}: {line}"];
         if (trouble.Length > 0)
             lines.Add($"{Subject} {(state.Phase is ImportPhase.None ? "cannot begin yet" : "fails")}: {trouble}");
@@ -119,7 +144,7 @@ internal sealed class ImportProgress(SqlImportOptions options, IReadOnlyList<str
 
     private static long Percent(long part, long whole) => whole <= 0 ? 0 : (long)(100.0 * Math.Min(part, whole) / whole);
 
-    private (string Word, string Line) Describe(ImportState state, double? lag)
+    private (string Word, string Line) Describe(ImportState state, double? lag, bool isFailing)
     {
         var events = Invariant($"{state.Events:n0} events");
         if (state.HasDiverged)
@@ -135,6 +160,8 @@ internal sealed class ImportProgress(SqlImportOptions options, IReadOnlyList<str
         var behind = Invariant($"{events}, lag {lag:0.0} s");
         if (!HasScanned)
             return (ImportStates.Copying, $"copying snapshots and deletions, {behind}");
+        if (isFailing || lag > MaxReadyLagSeconds)
+            return (ImportStates.Copying, $"catching up, {behind}");
         behind += Invariant($", for snapshots and deletions {time.GetElapsedTime(_scannedAt).TotalSeconds:0} s");
         var isCompared = state.HasComparedSnapshots && state.Copied - state.Compared <= SecondsOfRowsBehind * options.RowsPerSecond;
         return isCompared

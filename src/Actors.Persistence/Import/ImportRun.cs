@@ -26,7 +26,8 @@ internal sealed class ImportRun(SqlSource sql, ImportTarget journal, long token,
     {
         var end = await sql.Events.EndAsync(stop).ConfigureAwait(false);
         return end > 0 || _state.Events == 0 ? end : throw new InvalidDataException(
-            $"the table {sql.Events.Table} is empty, but {_state.Events} events came from it: give the import the same database as before");
+            $"the table {sql.Events.Table} is empty, but {_state.Events} events came from it: give the import the same database as before, "
+            + $"or run {ImportDiscard.CommandFor(journal.Client.Group.Id.Value)}");
     }
 
     /// <summary>Copies the rows up to an ordering.</summary>
@@ -69,6 +70,7 @@ internal sealed class ImportRun(SqlSource sql, ImportTarget journal, long token,
     /// <returns>The totals, if both sides were equal and no row has come meanwhile. Otherwise, call again.</returns>
     public async Task<SqlTotals?> CatchUpAsync(CancellationToken stop)
     {
+        await sql.RefuseStandbyAsync(stop).ConfigureAwait(false);
         var end = await EndAsync(stop).ConfigureAwait(false);
         await CopyAsync(end, stop).ConfigureAwait(false);
         while (!HasCompared)

@@ -75,6 +75,12 @@ internal sealed class ImportWriter(JournalClient journal, long token)
         step.Int64(numbers.Deleted);
     });
 
+    public Task SetEventSumAsync(string id, long sum) => SubmitAsync(ImportStep.SetEventSum, step =>
+    {
+        step.Text(id);
+        step.Int64(sum);
+    });
+
     public async Task FlushAsync()
     {
         Send();

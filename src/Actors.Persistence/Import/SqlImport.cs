@@ -13,6 +13,7 @@ namespace Actors.Persistence.Import;
 internal sealed class SqlImport
 {
     public const string NeedsEmptyGroup = "the import needs a journal with one group and no data of its own. For others, use JournalCopy";
+    public const string NeedsLevel = "it needs level 7 of the journal: start all nodes with 0.4.0 or later";
 
     private static readonly TimeSpan BeatPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
@@ -28,6 +29,7 @@ internal sealed class SqlImport
     private readonly JournalGroups _groups;
     private readonly SqlSource _sql;
     private readonly SqlWatch _watch;
+    private readonly SqlAdmission? _admission;      // null with the switch, because no actor can reach SQL then
     private readonly ImportProgress _progress;
     private readonly ILoggingAdapter _log;
     private readonly WorkPacing _retries;
@@ -41,7 +43,8 @@ internal sealed class SqlImport
         (_system, _plan, _groups, _log) = (system, plan, groups, Logging.GetLogger(system, typeof(SqlImport)));
         _sql = plan.Open(system.Settings.Config, _time);
         Node = IHostedNode.Of(system).Node.Id is { IsNone: false } node ? node.Value : "a client node";
-        _progress = new ImportProgress(plan.Options, otherJournals, _time, _log);
+        _admission = plan.Options.Switch ? null : new SqlAdmission(system, plan);
+        _progress = new ImportProgress(plan.Options, otherJournals, _sql.Timeouts, _time, _log);
         _watch = new SqlWatch(_sql, _time);
         _retries = new WorkPacing(_time, TimeSpan.FromSeconds(1), factor: 2);
         _scans = new WorkPacing(_time, TimeSpan.FromSeconds(5), factor: 20);
@@ -49,20 +52,33 @@ internal sealed class SqlImport
 
     public string Node { get; }
 
-    public ImportReport Report() => _progress.Report(Node, runs: Volatile.Read(ref _token) != 0);
+    /// <inheritdoc cref="SqlAdmission.Refusal"/>
+    public string? Refusal => _admission?.Refusal;
+
+    public ImportReport Report() => _admission?.Obstacle is { } obstacle
+        ? _progress.ReportHeld(Node, obstacle, isRefused: Refusal is not null)
+        : _progress.Report(Node, runs: Volatile.Read(ref _token) != 0);
 
     public void Start(Jobs jobs)
     {
         _progress.LogStart();
         jobs.Repeat($"import {_plan.Options.Source.Journal}", Pause, RoundAsync);
         jobs.Repeat($"keep the import of {_plan.Options.Source.Journal}", BeatPause, _ => BeatAsync());
+        if (_admission is null)
+            return;
+        jobs.Start($"look for the journal {_plan.Options.Group}", new FirstRollOut(_system, _plan.Options, _admission).RunAsync);
+        jobs.Repeat($"ask whether {_plan.Options.Group} has switched", BeatPause, async _ =>
+            await _admission.ReviewAsync(await TargetAsync().ConfigureAwait(false)).ConfigureAwait(false));
     }
 
     public async Task<ImportVerification> VerifyAsync(CancellationToken stop)
     {
         try
         {
-            return await new VerificationRun(_sql, await TargetAsync().ConfigureAwait(false), stop).RunAsync().ConfigureAwait(false);
+            var client = await _groups.UngatedAsync(0).ConfigureAwait(false);
+            var layout = await client.LayoutAsync().ConfigureAwait(false);
+            var journal = new ImportTarget(client) { HasEventSums = layout.Level >= JournalMachine.SeventhLevel };
+            return await new VerificationRun(_sql, journal, stop).RunAsync().ConfigureAwait(false);
         }
         catch (Exception e) when (e is DbException or InvalidDataException)
         {
@@ -112,9 +128,9 @@ internal sealed class SqlImport
             throw new InvalidDataException(NeedsEmptyGroup);
         }
 
-        if (layout.Import is not ImportPhase.Switched && layout.Level < JournalMachine.SixthLevel)
+        if (layout.Import is not ImportPhase.Switched && layout.Level < JournalMachine.SeventhLevel)
         {
-            _progress.Wait($"it needs level {JournalMachine.SixthLevel} of the journal: start all nodes with 0.3.0 or later");
+            _progress.Wait(NeedsLevel);
             return;
         }
 
@@ -126,7 +142,7 @@ internal sealed class SqlImport
         }
 
         Volatile.Write(ref _token, 0);
-        if (state.Phase is ImportPhase.Switched)
+        if (state.Phase is ImportPhase.Switched && _plan.Options.Switch)
         {
             await WatchAsync(journal, state, stop).ConfigureAwait(false);
             return;
@@ -138,7 +154,7 @@ internal sealed class SqlImport
 
     private async Task WatchAsync(ImportTarget journal, ImportState state, CancellationToken stop)
     {
-        if (!state.HasDiverged && await _watch.HasWritesAsync(state, stop).ConfigureAwait(false))
+        if (!state.HasDiverged && await _watch.HasWritesAsync(journal, state, stop).ConfigureAwait(false))
             _progress.State = await new ImportWriter(journal.Client, token: 0).SubmitAsync(ImportStep.Diverge).ConfigureAwait(false);
         _progress.Watched();
         await Task.Delay(WatchPause, _time, stop).ConfigureAwait(false);
@@ -159,7 +175,8 @@ internal sealed class SqlImport
         var state = await new ImportWriter(journal.Client, token).ClaimAsync(_plan.Options.Switch).ConfigureAwait(false);
         Volatile.Write(ref _token, token);
         var run = new ImportRun(_sql, journal, token, _progress.State = state);
-        _scans.Reset();
+        _progress.Begin();
+        ScanSoon();
         while (run.State.Phase is ImportPhase.Importing && !_progress.ShowsOtherOwner(token, state.Beats))
         {
             if (!_plan.Options.Switch || !await TrySwitchAsync(run, stop).ConfigureAwait(false))
@@ -167,9 +184,20 @@ internal sealed class SqlImport
         }
     }
 
+    /// <summary>The database may have lost rows, and used their numbers again. The import is not ready until a scan has looked.</summary>
+    private void ScanSoon()
+    {
+        _scans.Reset();
+        _progress.ForgetScan();
+    }
+
     private async Task FollowAsync(ImportRun run, CancellationToken stop)
     {
-        var (start, end) = (_time.GetTimestamp(), _progress.End = await run.EndAsync(stop).ConfigureAwait(false));
+        var start = _time.GetTimestamp();
+        var end = await run.EndAsync(stop).ConfigureAwait(false);
+        if (end < _progress.End)
+            ScanSoon();
+        _progress.End = end;
         if (_progress.HasScanned)
             await run.CompareAsync(Settling, stop).ConfigureAwait(false);
         if (Settling - _time.GetElapsedTime(start) is { Ticks: > 0 } rest)

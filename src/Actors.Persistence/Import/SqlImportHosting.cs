@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Actors.Hosting;
 using Actors.Hosting.Journals;
 using Actors.Persistence.Import;
 using Akka.Configuration;
@@ -14,7 +15,7 @@ public static class SqlImportHosting
     /// application. Call it on every node, and keep the settings of the SQL plugins. <see cref="SqlImportOptions.Switch"/> ends it.
     /// </summary>
     /// <param name="builder">The builder, after <c>WithSqlPersistence</c> and <c>WithReplicatedPersistence</c>.</param>
-    /// <param name="database">From the application's own driver. The import only reads it.</param>
+    /// <param name="database">From the application's own driver. It is only read, and may be a standby.</param>
     /// <param name="options">Null for the defaults.</param>
     /// <exception cref="ConfigurationException">The call comes too early, or an option is not valid.</exception>
     public static AkkaConfigurationBuilder WithSqlImport(
@@ -26,13 +27,23 @@ public static class SqlImportHosting
             throw new ConfigurationException("the import from SQL has no journal: call WithReplicatedPersistence() before it");
         var config = builder.Configuration.GetOrElse(Config.Empty);
         var plan = new ImportPlan(database, options ?? new SqlImportOptions(), config);
-        var plans = builder.Setups.OfType<ImportPlans>().FirstOrDefault() ?? new ImportPlans();
+        var plans = builder.Setups.OfType<ImportPlans>().FirstOrDefault() ?? Begin(builder);
         plans.Add(plan);
         if (plan.Options.Switch)
             builder.AddHocon(SqlPlugins.Redirection(config, plan), HoconAddMode.Prepend);
-        return builder
+        return builder;
+    }
+
+    private static ImportPlans Begin(AkkaConfigurationBuilder builder)
+    {
+        var plans = new ImportPlans();
+        builder
             .AddSetup(plans)
             .AddSetup(new ImportVerifier((system, group, stop) => SqlImports.Of(system).Find(group)?.VerifyAsync(stop)))
-            .WithActors((system, _) => SqlImports.Of(system).Start(plan));
+            .WithHealthCheck("import", (system, _, _) => Task.FromResult(SqlImports.Of(system).CheckHealth()), tags: ["replication"]);
+
+        // An earlier callback of the application may start a persistent actor, and wait for it.
+        AkkaCompletion.StartFirst(builder, () => builder.WithActors((system, _) => SqlImports.Of(system).Start()));
+        return plans;
     }
 }

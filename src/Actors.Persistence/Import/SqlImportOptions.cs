@@ -6,7 +6,10 @@ namespace Actors.Persistence;
 public sealed class SqlImportOptions
 {
     /// <summary>False lets the actors use SQL, while the import follows them. True finishes it, and lets them use the journal.</summary>
-    /// <remarks>Change it while all nodes are stopped. The ids of the SQL plugins then stand for the replicated ones.</remarks>
+    /// <remarks>
+    /// Change it while all nodes are stopped. The ids of the SQL plugins then stand for the replicated ones, and the import reads by
+    /// their connection strings. After the switch, a process with false is refused.
+    /// </remarks>
     public bool Switch { get; init; }
 
     /// <summary>How many rows the import reads in a second at most. The switch itself has no limit.</summary>

@@ -6,7 +6,7 @@ using Akka.Cluster;
 
 namespace Actors.Persistence.Import;
 
-/// <summary>Asks the other processes whether they can still write to the database of an import.</summary>
+/// <summary>Asks the other processes whether they use the database of an import, or its journal.</summary>
 internal static class SwitchGuard
 {
     /// <returns>Why the switch must wait; null when it need not.</returns>
@@ -18,12 +18,7 @@ internal static class SwitchGuard
             return "this node has not joined the Akka cluster yet";
         var members = all.Where(member => member.Status is not MemberStatus.Down && !member.Roles.Overlaps(options.RolesWithoutSql))
             .Select(member => member.Address).ToHashSet();
-
-        // A node that was not stopped may have an Akka cluster of its own. One that is down does not answer, and cannot write.
-        var nodes = IHostedNode.Of(system) is ReplicationExtension host
-            ? host.Node.Nodes.Where(node => !host.Peers.HasClosed(node)).Select(host.Peers.Find).OfType<Address>()
-            : [];
-        var others = members.Union(nodes).Except([((ExtendedActorSystem)system).Provider.DefaultAddress]);
+        var others = members.Union(NodesOf(system)).Except([((ExtendedActorSystem)system).Provider.DefaultAddress]);
         var answers = await Task.WhenAll(others.Select(AskAsync)).ConfigureAwait(false);
         if (NamesOf(answers.Where(answer => answer.Sql?.Plugins.Any(IsSource) is true)) is { Length: > 0 } onSql)
             return $"SQL is still in use on {onSql}: stop all nodes, and start them with Switch = true";
@@ -39,6 +34,23 @@ internal static class SwitchGuard
         string NamesOf(IEnumerable<(Address At, SqlReport? Sql)> some) =>
             string.Join(", ", some.Select(answer => MemberNames.Of(system, answer.At)).Order(StringComparer.Ordinal));
     }
+
+    /// <summary>True when the journal is the default one here, or stands for SQL in a process that answers.</summary>
+    public static async Task<bool> IsJournalInUseAsync(ActorSystem system, string group)
+    {
+        if (PersistenceGroups.Of(system).IsDefault(group))
+            return true;
+        var members = MemberMonitor.IsMember(system) ? Cluster.Get(system).State.Members.Select(member => member.Address) : [];
+        var all = members.Append(((ExtendedActorSystem)system).Provider.DefaultAddress).Union(NodesOf(system));
+        var reports = await Task.WhenAll(all.Select(address => ProcessReports.AskAsync(system, address))).ConfigureAwait(false);
+        return reports.SelectMany(report => report?.Sql?.Imports ?? []).Where(import => import.Journal == group)
+            .Any(import => import.State is ImportStates.Switching or ImportStates.Switched or ImportStates.Diverged);
+    }
+
+    // A node that was not stopped may have an Akka cluster of its own. One that is down does not answer, and cannot write.
+    private static IEnumerable<Address> NodesOf(ActorSystem system) => IHostedNode.Of(system) is ReplicationExtension host
+        ? host.Node.Nodes.Where(node => !host.Peers.HasClosed(node)).Select(host.Peers.Find).OfType<Address>()
+        : [];
 
     private static bool IsUp(Member member) => member.Status is MemberStatus.Up or MemberStatus.WeaklyUp;
 }

@@ -17,14 +17,15 @@ namespace Actors.Persistence.Tests;
 public sealed class ImportClusterTests : IAsyncLifetime
 {
     private const int Events = 120;
+    private const int ClientNode = 3;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("actors-import-").FullName;
     private readonly (int Remote, int Http)[] _ports = [.. Enumerable.Range(0, 3).Select(_ => (Ports.Free(), Ports.Free()))];
-    private readonly IHost?[] _hosts = new IHost?[3];
+    private readonly IHost?[] _hosts = new IHost?[4];
 
     private TestDatabase Database => field ??= TestDatabase.Sqlite(Path.Combine(_folder, "sql.db"));
 
-    private IEnumerable<int> Running => Enumerable.Range(0, 3).Where(node => _hosts[node] is not null);
+    private IEnumerable<int> Running => Enumerable.Range(0, _hosts.Length).Where(node => _hosts[node] is not null);
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -62,8 +63,53 @@ public sealed class ImportClusterTests : IAsyncLifetime
         Assert.Equal($"{sides.GetProperty("sql")}", $"{sides.GetProperty("journal")}");
         using var unknown = await http.PostAsync(new Uri("/v1/journals/other/verify", UriKind.Relative), null);
         Assert.Equal(HttpStatusCode.NotFound, unknown.StatusCode);
+        using var inUse = await http.DeleteAsync(new Uri($"/v1/journals/persistence/import?events={Events + 1}", UriKind.Relative));
+        Assert.Contains("is in use", await inUse.Content.ReadAsStringAsync());
         var metrics = await http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
         Assert.All(["failing", "diverged"], name => Assert.Contains($"\nactors_import_{name}{{", metrics));
+    }
+
+    [LongFact]
+    public async Task The_actors_use_SQL_before_the_journal_exists_and_after_it_has_lost_its_quorum()
+    {
+        await StartAsync(0, switches: false);
+        await SqlOf(0).WriteAsync([new Persistent("alone", 1, "cart")], after: 0);
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(node => StartAsync(node, switches: false)));
+        await SqlOf(ClientNode).WriteAsync([new Persistent("together", 2, "cart")], after: 1);
+        await Eventually.TrueAsync("the events are copied", () => ReportOf(0).Events == 2);
+
+        await Task.WhenAll(StopAsync(1), StopAsync(2));
+        await Eventually.TrueAsync("the import fails", () => ReportOf(0).Trouble.Length > 0);
+        await SqlOf(0).WriteAsync([new Persistent("without a quorum", 3, "cart")], after: 2);
+        await SqlOf(ClientNode).WriteAsync([new Persistent("without a quorum", 4, "cart")], after: 3);
+    }
+
+    [LongFact]
+    public async Task A_client_node_a_node_that_was_down_and_one_with_a_new_folder_learn_of_the_switch_before_they_use_SQL()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(node => StartAsync(node, switches: false)));
+        await SqlOf(0).WriteAsync([new Persistent("event", 1, "cart")], after: 0);
+        await Eventually.TrueAsync("the event is copied", () => Running.All(node => ReportOf(node).Events == 1));
+        await Task.WhenAll(Running.ToList().Select(StopAsync));
+        await Task.WhenAll(StartAsync(0, switches: true), StartAsync(1, switches: true));
+        await Eventually.TrueAsync("the journal has switched", () => ReportOf(0).State == ImportStates.Switched);
+        await Task.WhenAll(Running.ToList().Select(StopAsync));
+
+        await Task.WhenAll(StartAsync(2, switches: false), StartAsync(ClientNode, switches: false));
+        var recoveries = Running.Select(node => SqlOf(node).ReplayAsync("cart", 1, 1, 1)).ToList();
+        await Assert.ThrowsAsync<TimeoutException>(() => Task.WhenAny(recoveries).WaitAsync(TimeSpan.FromSeconds(8)));
+        Assert.All(Running, node => Assert.Equal(ImportStates.Waiting, ReportOf(node).State));
+
+        Directory.Delete(Path.Combine(_folder, "n2"), recursive: true);
+        await Task.WhenAll(StartAsync(0, switches: false), StartAsync(1, switches: false));
+        recoveries.Add(SqlOf(1).ReplayAsync("cart", 1, 1, 1));
+        await Eventually.TrueAsync("all are refused", () => Running.All(node => ReportOf(node).State == ImportStates.Refused));
+        Assert.DoesNotContain(recoveries, recovery => recovery.IsCompleted);
+
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{_ports[0].Http}") };
+        using var discarded = await http.DeleteAsync(new Uri("/v1/journals/persistence/import?events=1", UriKind.Relative));
+        Assert.Equal(HttpStatusCode.OK, discarded.StatusCode);
+        await Task.WhenAll(recoveries);
     }
 
     private ActorSystem SystemOf(int node) => _hosts[node]!.Services.GetRequiredService<ActorSystem>();
@@ -75,9 +121,9 @@ public sealed class ImportClusterTests : IAsyncLifetime
     private async Task StartAsync(int node, bool switches)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>
+        builder.Configuration.AddInMemoryCollection([new("Actors:Cluster", "shop")]);
+        builder.Configuration.AddInMemoryCollection(node == ClientNode ? [] : new Dictionary<string, string?>
         {
-            ["Actors:Cluster"] = "shop",
             ["Actors:Node"] = $"n{node + 1}",
             ["Actors:DataDirectory"] = Path.Combine(_folder, $"n{node + 1}"),
             ["Actors:Address"] = $"127.0.0.1:{_ports[node].Remote}",
@@ -86,7 +132,8 @@ public sealed class ImportClusterTests : IAsyncLifetime
         foreach (var (index, ports) in _ports.Index())
         {
             builder.Configuration[$"Actors:Seeds:{index}"] = $"127.0.0.1:{ports.Remote}";
-            builder.Configuration[$"Actors:InitialNodes:{index}"] = $"n{index + 1}";
+            if (node != ClientNode)
+                builder.Configuration[$"Actors:InitialNodes:{index}"] = $"n{index + 1}";
         }
 
         var options = new SqlImportOptions { Switch = switches, RowsPerSecond = 40 };

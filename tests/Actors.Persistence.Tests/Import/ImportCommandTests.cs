@@ -52,17 +52,48 @@ public sealed class ImportCommandTests
         }
     }
 
+    [Fact]
+    public async Task Sums_and_the_discard_wait_for_the_seventh_level()
+    {
+        _group.RaiseLevel(JournalMachine.SixthLevel);
+        await _owner.ClaimAsync(switches: false);
+        var sum = await Assert.ThrowsAsync<OperationFailedException>(() => _owner.SetEventSumAsync("cart", 1));
+        Assert.EndsWith("16 is not a step of an import", sum.Message);
+        var discard = await Assert.ThrowsAsync<OperationFailedException>(() => DiscardAsync(ImportPhase.Importing, 0));
+        Assert.EndsWith("16 is not a command of this version", discard.Message);
+    }
+
+    [Fact]
+    public async Task A_discard_removes_only_what_its_sender_has_seen_and_no_offset_is_used_again()
+    {
+        _group.RaiseLevel(JournalMachine.SeventhLevel);
+        await Assert.ThrowsAsync<OperationFailedException>(() => DiscardAsync(ImportPhase.None, 0));
+        await _owner.ClaimAsync(switches: true);
+        await _owner.SwitchAsync(default);
+        await _journal.WriteAsync("cart", 1, [(new byte[Content.MaxInline + 1], ["tag"])]);
+        await _journal.SaveSnapshotAsync("cart", 1, DateTime.UnixEpoch, new byte[1]);
+        await Assert.ThrowsAsync<OperationFailedException>(() => DiscardAsync(ImportPhase.Importing, 0));
+        await Assert.ThrowsAsync<OperationFailedException>(() => DiscardAsync(ImportPhase.Switched, ImportCommand.OffsetGap));
+
+        await DiscardAsync(ImportPhase.Switched, ImportCommand.OffsetGap + 1);
+        Assert.Equal("cghxy", string.Concat(_group.State.Select(pair => (char)pair.Key[0])));
+        await _owner.ClaimAsync(switches: true);
+        await _owner.SwitchAsync(default);
+        Assert.Equal((2 * ImportCommand.OffsetGap) + 1, (await _journal.ReadAllAsync("", 0, 0)).Last);
+    }
+
     [Theory]
     [Seeds(50)]
     public async Task Events_that_come_and_go_in_any_order_are_listed_in_order_and_leave_nothing_behind(int seed)
     {
         var (random, expected) = (new Random(seed), new List<Row>());
         string[] ids = ["a", "b", "c"], tags = ["", "red", "blue"];
-        _group.RaiseLevel(JournalMachine.SixthLevel);
+        _group.RaiseLevel(JournalMachine.SeventhLevel);
         await _owner.ClaimAsync(switches: false);
         for (var step = 0; step < 300; step++)
         {
             var content = new byte[random.Next(30) == 0 ? Content.MaxInline + 1 : 8];
+            random.NextBytes(content);
             var row = new Row(ids[random.Next(3)], random.Next(1, 10 + (step / 4)), content)
             {
                 Place = random.Next(1, 20 + step),
@@ -89,9 +120,13 @@ public sealed class ImportCommandTests
             var (_, events) = await _journal.RecoverAsync(id, 1, long.MaxValue, long.MaxValue);
             var places = expected.Where(row => row.Id == id).OrderBy(row => row.Number).Select(row => row.Place);
             Assert.Equal(places, await events.Select(each => each.Place).ToListAsync());
+            var sum = expected.Where(row => row.Id == id).Sum(row => IdSummary.HashOfEvent(row.Place, row.Content));
+            Assert.Equal(sum, (await new ImportTarget(_journal).SummaryAsync(id)).EventSum);
             await _journal.DeleteAsync(id, long.MaxValue);
         }
 
         Assert.DoesNotContain(_group.State, pair => (char)pair.Key[0] is 'e' or 'b' or 'w' or 'm' or 'p');
     }
+
+    private async Task DiscardAsync(ImportPhase seen, long lastPlace) => await _journal.SubmitAsync(DiscardCommand.Of(seen, lastPlace));
 }

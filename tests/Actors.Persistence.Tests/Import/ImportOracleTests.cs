@@ -81,7 +81,7 @@ public sealed class ImportOracleTests : SqlNode
         var config = Sys.Settings.Config;
         var sql = new ImportPlan(Database.Source, new SqlImportOptions(), config).Open(config, TimeProvider.System);
         var journal = await TargetAsync();
-        await Eventually.TrueAsync("the level rises", async () => (await journal.Client.LayoutAsync()).Level >= JournalMachine.SixthLevel);
+        await Eventually.TrueAsync("the level rises", async () => (await journal.Client.LayoutAsync()).Level > JournalMachine.SixthLevel);
         for (var (step, token) = (0, 1); step < Steps; token++)
         {
             // The run breaks off wherever it is when the writer has made its steps. Some runs get to their end.

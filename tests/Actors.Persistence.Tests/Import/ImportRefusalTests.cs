@@ -1,6 +1,7 @@
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Import;
 using Akka.Configuration;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Persistence.Tests;
 
@@ -44,6 +45,44 @@ public sealed class ImportRefusalTests : SqlNode
         await WriteAsync(Sql, "CART ", 3, 1);
         await StartAsync(Switch);
         await ShowAsync(TwoSpellings);
+    }
+
+    [LongFact]
+    public async Task A_standby_is_copied_but_the_switch_waits_for_its_promotion()
+    {
+        using var server = new Postgres();
+        Database = TestDatabase.In(server);
+        await FillAsync("cart", 2);
+        server.RestartAsStandby();
+        const string NoTables = "akka.persistence { journal.sql.auto-initialize = off, snapshot-store.sql.auto-initialize = off }";
+        await StartAsync(new SqlImportOptions(), NoTables);
+        await ReachAsync(ImportStates.Ready);
+        await StartAsync(Switch);
+        await ShowAsync("akka.persistence.journal.sql.connection-string names a read-only standby");
+        await StartAsync(Switch, "akka.persistence.journal.sql.connection-string = \"\"");
+        await ShowAsync("the data source of the import names a read-only standby");
+        Assert.Equal(HealthStatus.Degraded, SqlImports.Of(Sys).CheckHealth().Status);
+
+        await Database.ExecuteAsync("SELECT pg_promote()");
+        await ReachAsync(ImportStates.Switched);
+    }
+
+    [LongFact]
+    public async Task An_import_fails_and_is_not_ready_while_its_database_does_not_answer()
+    {
+        using var server = new Postgres();
+        Database = TestDatabase.In(server);
+        Standby = Database.Driver.CreateDataSource($"{server.ConnectionString};Command Timeout=2");
+        await FillAsync("cart", 2);
+        await StartAsync(new SqlImportOptions());
+        await ReachAsync(ImportStates.Ready);
+        await using var blocker = await Database.Source.OpenConnectionAsync();
+        await TestDatabase.ExecuteAsync(blocker, "BEGIN; LOCK TABLE journal");
+        await ShowAsync("fails: the database cannot be read");
+        Assert.Equal(ImportStates.Copying, Report.State);
+
+        await TestDatabase.ExecuteAsync(blocker, "ROLLBACK");
+        await ReachAsync(ImportStates.Ready);
     }
 
     [Fact, Gate]

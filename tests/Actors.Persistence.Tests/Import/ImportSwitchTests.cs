@@ -10,6 +10,7 @@ using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Persistence.Tests;
 
@@ -75,8 +76,7 @@ public sealed class ImportSwitchTests : SqlNode
         await Database.ExecuteAsync("DELETE FROM journal");
         await StartAsync(Switch);
         await ReachAsync(ImportStates.Switched);
-        var state = await (await TargetAsync()).StateAsync();
-        Assert.False(await new SqlWatch(OpenSql(), TimeProvider.System).HasWritesAsync(state, default));
+        Assert.False(await HasWritesAsync());
 
         Database = TestDatabase.Sqlite(Path.Combine(Folder, "missing", "sql.db"));
         await StartAsync(Switch);
@@ -186,10 +186,65 @@ public sealed class ImportSwitchTests : SqlNode
             (2, 0), ((await remembered.ReplayAsync("shard", 1, 9, 9)).Highest, (await Client(Sql).ReplayAsync("shard", 1, 9, 9)).Highest));
     }
 
+    [Fact, Gate]
+    public async Task A_second_plugin_in_the_same_table_raises_the_alarm_only_for_an_id_that_both_sides_have_continued()
+    {
+        var second = Sql with { Journal = "akka.persistence.journal.sharding" };
+        var settings = $$"""
+            {{second.Journal}} { class = "Akka.Persistence.Sql.Journal.SqlWriteJournal, Akka.Persistence.Sql", provider-name = SQLite.MS }
+            {{second.Journal}} { connection-string = "{{Database.ConnectionString.Escaped()}};Default Timeout=31" }
+            """;
+        await FillAsync("cart", 3);
+        await WriteAsync(Sql, "shard", 1, 1);
+        await StartAsync(Switch, settings);
+        await WriteAsync(Sql, "cart", 4, 1);
+        await WriteAsync(second, "shard", 2, 1);
+        await WriteAsync(second, "new shard", 1, 1);
+        Assert.False(await HasWritesAsync());
+
+        await WriteAsync(second, "cart", 4, 1);
+        Assert.True(await HasWritesAsync());
+    }
+
+    [Fact, Gate]
+    public async Task The_switch_reads_the_database_of_the_plugin_although_the_import_has_a_copy_that_lags()
+    {
+        await FillAsync("cart", 1);
+        var copy = Path.Combine(Folder, "standby.db");
+        await Database.ExecuteAsync($"VACUUM INTO '{copy}'");
+        await WriteAsync(Sql, "cart", 2, 1);
+        Standby = TestDatabase.Sqlite(copy).Source;
+        await StartAsync(Switch);
+        Assert.Equal("cart 1, cart 2", await TextsAsync(Queries.CurrentAllEvents(Offset.NoOffset())));
+    }
+
+    [Fact, Gate]
+    public async Task A_node_whose_journal_has_an_abandoned_import_is_unhealthy_until_the_discard()
+    {
+        await FillAsync("cart", 3);
+        await StartAsync(Follow);
+        await Eventually.TrueAsync("the events are copied", () => Report.Events == 3);
+        await StartAsync(import: null, $"akka.persistence.journal.plugin = {JournalPlugins.Replicated.Journal}");
+        await Eventually.TrueAsync("the import shows", () => SqlImports.Of(Sys).Report().Imports is [{ State: ImportStates.Unfinished }]);
+        var health = await ReadinessAsync();
+        Assert.Equal(HealthStatus.Unhealthy, health.Status);
+        Assert.Contains("run 'actors journal discard-import'", health.Description);
+
+        Assert.Equal(3, (await DiscardAsync()).Events);
+        await WriteAsync(JournalPlugins.Replicated, "cart", 1, 1);
+        Assert.Equal(Offset.Sequence(4), Assert.Single(await AllAsync(Queries.CurrentAllEvents(Offset.NoOffset()))).Offset);
+        await Eventually.TrueAsync("the node is ready", async () => (await ReadinessAsync()).Status is HealthStatus.Healthy);
+    }
+
     private Task<PersistenceHealthCheckResult> HealthAsync() =>
         PersistenceGroups.Of(Sys).DataOf(JournalPlugins.Replicated.Journal).CheckHealthAsync(default);
 
-    private SqlSource OpenSql() => ImportPlans.Of(Sys)[0].Open(Sys.Settings.Config, TimeProvider.System);
+    private async Task<bool> HasWritesAsync()
+    {
+        var journal = await TargetAsync();
+        var sql = ImportPlans.Of(Sys)[0].Open(Sys.Settings.Config, TimeProvider.System);
+        return await new SqlWatch(sql, TimeProvider.System).HasWritesAsync(journal, await journal.StateAsync(), CancellationToken.None);
+    }
 
     public sealed class Seen : System.Collections.Concurrent.ConcurrentQueue<string>;
 

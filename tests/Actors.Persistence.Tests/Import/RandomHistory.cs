@@ -15,7 +15,7 @@ internal sealed class RandomHistory(ActorSystem system, TestDatabase database, R
 
     private readonly PluginClient _client = new(system, Sql, CancellationToken.None);
     private readonly IActorRef _snapshots = Akka.Persistence.Persistence.Instance.Apply(system).SnapshotStoreFor(Sql.SnapshotStore);
-    private readonly SqlTable _events = new(database.Source, Sql.Journal, system.Settings.Config.GetConfig(Sql.Journal), "journal");
+    private readonly SqlTable _events = database.TableOf(system.Settings.Config, Sql.Journal, "journal");
     private readonly Dictionary<string, long> _highest = Ids.ToDictionary(id => id, _ => 0L);
     private readonly List<Func<bool, Task>> _open = [];
     private int _saves;
@@ -27,7 +27,7 @@ internal sealed class RandomHistory(ActorSystem system, TestDatabase database, R
         await _client.ReplayAsync(Ids[0], 1, 1, 1);
         if (database.Mapping == "mysql")        // the plugin makes these columns large enough only for MySQL itself
         {
-            var snapshots = new SqlTable(database.Source, "", system.Settings.Config.GetConfig(Sql.SnapshotStore), "snapshot");
+            var snapshots = database.TableOf(system.Settings.Config, Sql.SnapshotStore, "snapshot");
             await database.ExecuteAsync($"ALTER TABLE {_events.Name} MODIFY {_events["message"]} LONGBLOB");
             await database.ExecuteAsync($"ALTER TABLE {snapshots.Name} MODIFY {snapshots["snapshot"]} LONGBLOB");
         }

@@ -1,9 +1,11 @@
+using System.Data.Common;
 using Actors.Hosting.Journals;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Import;
 using Akka.Cluster;
 using Akka.Hosting;
 using Akka.Persistence.Query;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Persistence.Tests;
 
@@ -16,6 +18,9 @@ public abstract class SqlNode : JournalNode
         set;
     }
 
+    /// <summary>What the next import gets in place of the database of the plugins.</summary>
+    protected DbDataSource? Standby { get; set; }
+
     /// <summary>What the next start adds after the import.</summary>
     protected Action<AkkaConfigurationBuilder> Features { get; set; } = _ => { };
 
@@ -27,7 +32,7 @@ public abstract class SqlNode : JournalNode
     /// <param name="import">Null for a start without an import.</param>
     protected async Task StartAsync(SqlImportOptions? import, string settings = "", bool joins = true, string data = "n1")
     {
-        More = akka => Features(import is null ? akka : akka.WithSqlImport(Database.Source, import));
+        More = akka => Features(import is null ? akka : akka.WithSqlImport(Standby ?? Database.Source, import));
         await StartAsync(settings: $"{Database.Hocon()}\n{settings}", data: data);
         if (joins)
             await Cluster.Get(Sys).JoinAsync(Cluster.Get(Sys).SelfAddress);
@@ -39,6 +44,11 @@ public abstract class SqlNode : JournalNode
         Eventually.TrueAsync($"the import shows '{text}'", () => Report.Lines.Any(line => line.Contains(text, StringComparison.Ordinal)));
 
     private protected Task<ImportVerification> VerifyAsync() => SqlImports.Of(Sys).Find(PluginSettings.FirstGroup)!.VerifyAsync(default);
+
+    private protected Task<DiscardedImport> DiscardAsync(long? events = null) =>
+        ImportDiscard.Start(Sys, PluginSettings.FirstGroup, events)!;
+
+    protected Task<HealthCheckResult> ReadinessAsync() => Hosting.ReplicationHealth.Ready(Sys);
 
     /// <summary>Lets the plugins create their tables, and writes events such as "cart 1".</summary>
     protected async Task FillAsync(string id, int events, string settings = "")

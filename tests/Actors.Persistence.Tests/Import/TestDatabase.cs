@@ -1,5 +1,7 @@
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
+using Actors.Persistence.Import;
+using Akka.Configuration;
 using Microsoft.Data.Sqlite;
 using MySqlConnector;
 using Npgsql;
@@ -37,6 +39,12 @@ internal sealed record TestDatabase(string Provider, string Mapping, string Conn
     }
 
     public Task<object?> ExecuteAsync(string text) => ExecuteAsync(Source, text);
+
+    public SqlTable TableOf(Config config, string plugin, string part)
+    {
+        var database = new SqlDatabase(Source, config, plugin, isOfPlugin: false, new SqlTimeouts(TimeProvider.System));
+        return new SqlTable(database, plugin, config.GetConfig(plugin), part);
+    }
 
     /// <summary>The settings of the three SQL plugins.</summary>
     public string Hocon(bool isLegacy = false, string writesTags = "TagTable", string readsTags = "TagTable")

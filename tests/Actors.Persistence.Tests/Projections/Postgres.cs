@@ -25,6 +25,13 @@ internal sealed class Postgres : IDisposable
 
     public void Crash() => Run("pg_ctl", "stop", "-m", "immediate");
 
+    public void RestartAsStandby()
+    {
+        Run("pg_ctl", "stop");
+        File.WriteAllText(Path.Combine(_folder, "standby.signal"), "");
+        Start();
+    }
+
     public void Dispose()
     {
         Database.Dispose();

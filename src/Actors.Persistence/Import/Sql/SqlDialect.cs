@@ -8,15 +8,21 @@ namespace Actors.Persistence.Import;
 /// <param name="IsTrue">What follows a column to make a condition of it.</param>
 internal sealed record SqlDialect(string Quotes, bool HasSchemas, string IsTrue = " <> 0", bool HasLimit = true)
 {
+    /// <summary>The condition that holds in a database that takes no writes.</summary>
+    public string IsStandby { get; private init; } = "1 = 0";
+
     /// <exception cref="ConfigurationException">The driver is for another database.</exception>
     public static SqlDialect Of(DbDataSource database)
     {
         using var connection = database.CreateConnection();
         return connection.GetType().Name switch
         {
-            "NpgsqlConnection" => new("\"\"", HasSchemas: true, IsTrue: ""),
-            "SqlConnection" => new("[]", HasSchemas: true, HasLimit: false),
-            "MySqlConnection" => new("``", HasSchemas: false),
+            "NpgsqlConnection" => new("\"\"", HasSchemas: true, IsTrue: "") { IsStandby = "pg_is_in_recovery()" },
+            "SqlConnection" => new("[]", HasSchemas: true, HasLimit: false)
+            {
+                IsStandby = "DATABASEPROPERTYEX(DB_NAME(), 'Updateability') = 'READ_ONLY'",
+            },
+            "MySqlConnection" => new("``", HasSchemas: false) { IsStandby = "@@global.read_only <> 0" },
 
             // In double quotes, SQLite would take an unknown column for a text.
             "SqliteConnection" or "SQLiteConnection" => new("[]", HasSchemas: false),

@@ -24,7 +24,7 @@ internal sealed class SqlEvents
     private readonly string _select;
 
     /// <param name="readsTagColumn">What the application's queries read, if the plugin writes its tags in both ways.</param>
-    public SqlEvents(DbDataSource database, string pluginId, Config plugin, bool readsTagColumn, RowRate rate)
+    public SqlEvents(SqlDatabase database, string pluginId, Config plugin, bool readsTagColumn, RowRate rate)
     {
         var tagMode = plugin.GetString("tag-write-mode", "TagTable").ToUpperInvariant();
         var hasTagColumn = tagMode == "CSV" || (tagMode == "BOTH" && readsTagColumn);
@@ -44,6 +44,8 @@ internal sealed class SqlEvents
 
     public string Table => _events.Name;
 
+    public SqlTable Rows => _events;
+
     /// <summary>The highest ordering; 0 for an empty table.</summary>
     public ValueTask<long> EndAsync(CancellationToken stop) =>
         _events.QueryAsync($"SELECT MAX({_ordering}) FROM {Table}", null, stop).Select(row => SqlTable.NumberAt(row, 0)).FirstAsync(stop);
@@ -51,6 +53,11 @@ internal sealed class SqlEvents
     /// <summary>The rows after one ordering and up to another.</summary>
     public IAsyncEnumerable<Row> BetweenAsync(long after, long to, CancellationToken stop) => RowsAsync(
         last => $"{_select} WHERE {_ordering} > {last?.Place ?? after} AND {_ordering} <= {to} ORDER BY {_ordering}", ids: null, stop);
+
+    /// <summary>The ids that have rows after an ordering.</summary>
+    public IAsyncEnumerable<string> IdsAfterAsync(long after, CancellationToken stop) => _events
+        .ScanAsync($"SELECT DISTINCT {_events.Id} FROM {Table} WHERE {_ordering} > {after}", ids: null, stop)
+        .Select(row => row.GetString(0));
 
     /// <summary>The rows of an id within its summary, up to an ordering.</summary>
     /// <exception cref="InvalidDataException">Two rows have the same number.</exception>
@@ -78,7 +85,8 @@ internal sealed class SqlEvents
     {
         FormattableString query = $"""
             SELECT {_events.Id} AS id, MAX({_number}) AS highest, MIN(CASE WHEN {_isDeleted} THEN NULL ELSE {_number} END) AS lowest,
-            SUM(CASE WHEN {_isDeleted} THEN 0 ELSE 1 END) AS live, MAX({_events["created"]}) AS newest
+            SUM(CASE WHEN {_isDeleted} THEN 0 ELSE 1 END) AS live, MAX({_events["created"]}) AS newest,
+            SUM(CASE WHEN {_isDeleted} THEN 0 ELSE {IdSummary.HashInSql(_ordering, _events["created"])} END) AS hashes
             FROM {Table} WHERE {_ordering} <= {to} AND {_events.HasId(ids)} GROUP BY {_events.Id}
             """;
 
@@ -86,15 +94,18 @@ internal sealed class SqlEvents
         if (_metadata is { } kept)
         {
             query = $"""
-                SELECT id, MAX(highest), MIN(lowest), SUM(live), MAX(newest) FROM ({query} UNION ALL
-                SELECT {kept.Id}, {kept["sequence-number"]}, NULL, 0, 0 FROM {kept.Name} WHERE {kept.HasId(ids)}) parts GROUP BY id
+                SELECT id, MAX(highest), MIN(lowest), SUM(live), MAX(newest), SUM(hashes) FROM ({query} UNION ALL
+                SELECT {kept.Id}, {kept["sequence-number"]}, NULL, 0, 0, 0 FROM {kept.Name} WHERE {kept.HasId(ids)}) parts GROUP BY id
                 """;
         }
 
-        return _events.QueryAsync(query, ids, stop).Select(row =>
+        return _events.ScanAsync(query, ids, stop).Select(row =>
         {
             var (highest, events) = (SqlTable.NumberAt(row, 1), SqlTable.NumberAt(row, 3));
-            var summary = new IdSummary(highest, events == 0 ? highest : SqlTable.NumberAt(row, 2) - 1, events);
+            var summary = new IdSummary(highest, events == 0 ? highest : SqlTable.NumberAt(row, 2) - 1, events)
+            {
+                EventSum = SqlTable.NumberAt(row, 5),
+            };
             return new SqlSummary(ImportTarget.Checked(row.GetString(0)), summary, SqlTable.NumberAt(row, 4));
         });
     }
@@ -104,7 +115,7 @@ internal sealed class SqlEvents
     {
         foreach (var table in new[] { _events, _metadata }.OfType<SqlTable>())
         {
-            var rows = table.QueryAsync($"SELECT {table.Id} FROM {table.Name} WHERE {table.HasId([id])}", [id], stop);
+            var rows = table.ScanAsync($"SELECT {table.Id} FROM {table.Name} WHERE {table.HasId([id])}", [id], stop);
             await foreach (var row in rows.ConfigureAwait(false))
                 SqlTable.RefuseOtherSpelling(id, row.GetString(0));
         }

@@ -6,10 +6,12 @@ using Akka.Configuration;
 namespace Actors.Persistence.Import;
 
 /// <summary>Reads the table of a snapshot store of Akka.Persistence.Sql.</summary>
-internal sealed class SqlSnapshots(DbDataSource database, string pluginId, Config plugin, RowRate rate)
+internal sealed class SqlSnapshots(SqlDatabase database, string pluginId, Config plugin, RowRate rate)
 {
     private readonly SqlTable _table = new(database, pluginId, plugin, "snapshot");
     private readonly string? _serializer = plugin.GetString("serializer");
+
+    public SqlTable Rows => _table;
 
     private string Number => _table["sequence-number"];
 
@@ -39,7 +41,7 @@ internal sealed class SqlSnapshots(DbDataSource database, string pluginId, Confi
     public async IAsyncEnumerable<SqlSummary> SummariesAsync(IReadOnlyList<string>? ids, [EnumeratorCancellation] CancellationToken stop)
     {
         var columns = $"{_table.Id}, {Number}, {_table["created"]}";
-        var rows = _table.QueryAsync($"SELECT {columns} FROM {_table.Name} WHERE {_table.HasId(ids)} ORDER BY {_table.Id}", ids, stop);
+        var rows = _table.ScanAsync($"SELECT {columns} FROM {_table.Name} WHERE {_table.HasId(ids)} ORDER BY {_table.Id}", ids, stop);
         var (id, sum, newest) = ((string?)null, 0L, 0L);
         await foreach (var row in rows.ConfigureAwait(false))
         {

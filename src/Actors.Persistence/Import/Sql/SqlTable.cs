@@ -12,20 +12,20 @@ internal sealed class SqlTable
     private const int MaxPageRows = 1_000;
     private const int MaxPageBytes = 8 << 20;
 
-    private readonly DbDataSource _database;
+    private readonly SqlDatabase _database;
     private readonly Config _names;
     private readonly string _path;
 
     /// <param name="plugin">The plugin's settings.</param>
     /// <param name="part">The key of the table in a mapping, such as <c>journal</c>.</param>
-    /// <exception cref="ConfigurationException">The plugin has no such mapping, or the driver is unknown.</exception>
-    public SqlTable(DbDataSource database, string pluginId, Config plugin, string part)
+    /// <exception cref="ConfigurationException">The plugin has no such mapping.</exception>
+    public SqlTable(SqlDatabase database, string pluginId, Config plugin, string part)
     {
         var name = plugin.GetString("table-compatibility-mode") ?? plugin.GetString("table-mapping");
         var mapping = string.IsNullOrEmpty(name) || !plugin.HasPath(name)
             ? throw new ConfigurationException($"{pluginId}.table-mapping = {name} names no settings: write default, or add the mapping")
             : plugin.GetConfig(name).SafeWithFallback(plugin.GetConfig("default"));
-        (_database, _names, _path, Dialect) = (database, mapping.GetConfig(part), $"{pluginId}.{name}.{part}", SqlDialect.Of(database));
+        (_database, _names, _path, Dialect) = (database, mapping.GetConfig(part), $"{pluginId}.{name}.{part}", database.Dialect);
         var schema = Dialect.HasSchemas ? mapping.GetString("schema-name") : null;
         Name = string.IsNullOrEmpty(schema) ? NameAt("table-name") : $"{Dialect.Quoted(schema)}.{NameAt("table-name")}";
         Id = this["persistence-id"];
@@ -73,28 +73,23 @@ internal sealed class SqlTable
     public string HasId(IReadOnlyList<string>? ids) =>
         ids is null ? "1 = 1" : $"{Id} IN ({string.Join(", ", ids.Select((_, index) => $"@id{index}"))})";
 
-    /// <summary>Yields the reader once for each row.</summary>
-    [SuppressMessage("Security", "CA2100", Justification = "The text has only numbers and quoted names. Ids are parameters.")]
-    public async IAsyncEnumerable<DbDataReader> QueryAsync(
-        FormattableString query, IReadOnlyList<string>? ids, [EnumeratorCancellation] CancellationToken stop)
-    {
-        var connection = await _database.OpenConnectionAsync(stop).ConfigureAwait(false);
-        await using var closes = connection.ConfigureAwait(false);
-        using var command = connection.CreateCommand();
-        command.CommandText = query.ToString(CultureInfo.InvariantCulture);
-        command.CommandTimeout = (int)TimeSpan.FromHours(1).TotalSeconds;       // a scan of years of events takes minutes
-        foreach (var (index, id) in (ids ?? []).Index())
-        {
-            var parameter = command.CreateParameter();
-            (parameter.ParameterName, parameter.Value) = ($"@id{index}", id);
-            command.Parameters.Add(parameter);
-        }
+    public bool IsSame(SqlTable other) => Name == other.Name && _database.IsSame(other._database);
 
-        var reader = await command.ExecuteReaderAsync(stop).ConfigureAwait(false);
-        await using var ends = reader.ConfigureAwait(false);
-        while (await reader.ReadAsync(stop).ConfigureAwait(false))
-            yield return reader;
+    /// <exception cref="InvalidDataException">No plugin can write to this database.</exception>
+    public async Task RefuseStandbyAsync(CancellationToken stop)
+    {
+        var answer = QueryAsync($"SELECT CASE WHEN {Dialect.IsStandby} THEN 1 ELSE 0 END", ids: null, stop);
+        if (await answer.AnyAsync(row => NumberAt(row, 0) != 0, stop).ConfigureAwait(false))
+            throw new InvalidDataException($"{_database.Setting} names a read-only standby, which may lack events: name the primary");
     }
+
+    /// <summary>Yields the reader once for each row of a short query.</summary>
+    public IAsyncEnumerable<DbDataReader> QueryAsync(FormattableString query, IReadOnlyList<string>? ids, CancellationToken stop) =>
+        ReadAsync(query, ids, isScan: false, stop);
+
+    /// <summary>As <see cref="QueryAsync"/>, for a query whose time grows with the table.</summary>
+    public IAsyncEnumerable<DbDataReader> ScanAsync(FormattableString query, IReadOnlyList<string>? ids, CancellationToken stop) =>
+        ReadAsync(query, ids, isScan: true, stop);
 
     /// <summary>Reads rows in pages of a bounded size. No query is open while the caller has a page.</summary>
     /// <param name="query">The query without a limit, for the rows after one. That row is null at first.</param>
@@ -122,6 +117,31 @@ internal sealed class SqlTable
             yield return page;
             if (isLast)
                 yield break;
+        }
+    }
+
+    [SuppressMessage("Security", "CA2100", Justification = "The text has only numbers and quoted names. Ids are parameters.")]
+    private async IAsyncEnumerable<DbDataReader> ReadAsync(
+        FormattableString query, IReadOnlyList<string>? ids, bool isScan, [EnumeratorCancellation] CancellationToken stop)
+    {
+        var connection = await _database.OpenAsync(stop).ConfigureAwait(false);
+        await using var closes = connection.ConfigureAwait(false);
+        using var command = connection.CreateCommand();
+        command.CommandText = query.ToString(CultureInfo.InvariantCulture);
+        command.CommandTimeout = _database.Timeouts.SecondsFor(isScan, command.CommandTimeout);
+        foreach (var (index, id) in (ids ?? []).Index())
+        {
+            var parameter = command.CreateParameter();
+            (parameter.ParameterName, parameter.Value) = ($"@id{index}", id);
+            command.Parameters.Add(parameter);
+        }
+
+        var reader = await command.ExecuteReaderAsync(stop).ConfigureAwait(false);
+        await using var ends = reader.ConfigureAwait(false);
+        while (await reader.ReadAsync(stop).ConfigureAwait(false))
+        {
+            _database.Timeouts.EndSilence();
+            yield return reader;
         }
     }
 

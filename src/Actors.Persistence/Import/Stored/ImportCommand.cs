@@ -25,6 +25,9 @@ internal enum ImportStep : byte
     PutSnapshot = 14,
     RemoveSnapshot = 15,
 
+    /// <summary>From the seventh level on.</summary>
+    SetEventSum = 16,
+
     Copied = 20,
     Compared = 21,
     ComparedSnapshots = 22,
@@ -84,7 +87,9 @@ internal static class ImportCommand
         var counters = JournalCounters.Of(state);
         if (counters.Ids > 0 || JournalMachine.Found(state, groups: 1, isSeparate: true) != 1)
             throw new CommandRejectedException("an import needs a journal with one group, and without data of its own");
-        (counters with { Import = ImportPhase.Importing }).Save(state);
+
+        // After a discard, the import has the last place. Rows are put faster behind the end of the journal.
+        (counters with { Events = 0, Import = ImportPhase.Importing }).Save(state);
         state.Put(JournalKeys.BlocksFrom, EventLists.RowOf(1));
     }
 
@@ -99,6 +104,9 @@ internal static class ImportCommand
                 case ImportStep.RemoveEvent: rows.RemoveEvent(reader.Block(), reader.Int64(), reader.Int64()); break;
                 case ImportStep.RaiseHighest: rows.RaiseHighest(reader.Block().Span, reader.Int64()); break;
                 case ImportStep.SetNumbers: rows.SetNumbers(reader.Block().Span, reader.Int64(), reader.Int64()); break;
+                case ImportStep.SetEventSum when context.State.Level >= JournalMachine.SeventhLevel:
+                    rows.SetEventSum(reader.Block().Span, reader.Int64());
+                    break;
                 case ImportStep.PutSnapshot:
                     rows.PutSnapshot(reader.Block().Span, reader.Int64(), reader.Int64(), Content.Read(ref reader));
                     break;
@@ -118,7 +126,7 @@ internal static class ImportCommand
         if (!switches)
             return;
         var counters = JournalCounters.Of(context.State);
-        var last = Math.Max(counters.Events, import.Copied) + OffsetGap;
+        var last = import.LastPlace(counters) + OffsetGap;
         (counters with { Events = last, Import = ImportPhase.Switched }).Save(context.State);
         context.Publish(JournalMachine.News, []);
     }

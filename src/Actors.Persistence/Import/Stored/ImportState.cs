@@ -69,6 +69,9 @@ internal record struct ImportState
     /// <summary>True when a node has seen a write to the database after the switch.</summary>
     public bool HasDiverged { get; set; }
 
+    /// <summary>The last place from before an earlier import was discarded. New events get higher ones.</summary>
+    public long DiscardedPlace { get; set; }
+
     public static ImportState Of(IStateReader state)
     {
         var reader = new ByteReader(state.Get(JournalKeys.ImportState));
@@ -88,6 +91,9 @@ internal record struct ImportState
         var reader = new ByteReader(answer);
         return Read((ImportPhase)reader.Byte(), ref reader);
     }
+
+    /// <summary>The highest place that a reader may have stored.</summary>
+    public readonly long LastPlace(JournalCounters counters) => Math.Max(counters.Events, Math.Max(Copied, DiscardedPlace));
 
     public readonly void Save(IStateSpace state)
     {
@@ -110,6 +116,7 @@ internal record struct ImportState
         IdsWithNumbers = reader.Int64(),
         IdsWithSnapshots = reader.Int64(),
         AtSwitch = SqlTotals.Read(ref reader),
+        DiscardedPlace = reader.Remaining > 0 ? reader.Int64() : 0,
     };
 
     private readonly void Write(ByteWriter writer)
@@ -120,5 +127,7 @@ internal record struct ImportState
         foreach (var number in (ReadOnlySpan<long>)[Owner, Beats, Copied, Compared, Events, IdsWithNumbers, IdsWithSnapshots])
             writer.Int64(number);
         AtSwitch.Write(writer);
+        if (DiscardedPlace > 0)
+            writer.Int64(DiscardedPlace);
     }
 }

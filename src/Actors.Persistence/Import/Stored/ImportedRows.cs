@@ -44,7 +44,7 @@ internal sealed class ImportedRows(ApplyContext context)
         _unlisted.Add((new ListedEvent(place, number, id), stored.Tags));
         _last = Math.Max(_last, place);
         var deleted = known.ImportedEvents == 0 ? number - 1 : Math.Min(known.Deleted, number - 1);
-        var changed = known with { ImportedEvents = known.ImportedEvents + 1 };
+        var changed = Counted(known, place, stored.Content, change: 1);
         Save(id.Span, known, changed with { Highest = Math.Max(known.Highest, number), Deleted = deleted });
     }
 
@@ -55,10 +55,11 @@ internal sealed class ImportedRows(ApplyContext context)
         var remover = new EventRemover(_state, id);
         if (remover.Read(number) is not { } found || found.Place != (place ?? found.Place))
             return;
+        var known = Open(id.Span);
+        var changed = Counted(known, found.Place, found.Record.Content, change: -1);
         remover.Remove(found);
         remover.Save();
-        var known = Open(id.Span);
-        Save(id.Span, known, known with { ImportedEvents = known.ImportedEvents - 1 });
+        Save(id.Span, known, changed);
     }
 
     public void RaiseHighest(ReadOnlySpan<byte> id, long highest)
@@ -73,6 +74,13 @@ internal sealed class ImportedRows(ApplyContext context)
     {
         var known = Open(id);
         Save(id, known, known with { Highest = highest, Deleted = deleted });
+    }
+
+    /// <summary>The sender has compared all events of the id.</summary>
+    public void SetEventSum(ReadOnlySpan<byte> id, long sum)
+    {
+        var known = Open(id);
+        Save(id, known, known with { ImportedEventSum = sum });
     }
 
     public void PutSnapshot(ReadOnlySpan<byte> id, long number, long time, Content content)
@@ -99,6 +107,16 @@ internal sealed class ImportedRows(ApplyContext context)
             Events = import.Events + _events,
             IdsWithNumbers = import.IdsWithNumbers + _idsWithNumbers,
             IdsWithSnapshots = import.IdsWithSnapshots + _idsWithSnapshots,
+        };
+    }
+
+    private IdRecord Counted(IdRecord known, long place, Content content, int change)
+    {
+        var beginning = content.Upload == 0 ? content.Bytes : _state.Get(JournalKeys.Part(content.Upload, 0));
+        return known with
+        {
+            ImportedEvents = known.ImportedEvents + change,
+            ImportedEventSum = known.ImportedEventSum + (change * IdSummary.HashOfEvent(place, beginning)),
         };
     }
 

@@ -20,7 +20,7 @@ public sealed class ImportClusterTests : IAsyncLifetime
     private const int ClientNode = 3;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("actors-import-").FullName;
-    private readonly (int Remote, int Http)[] _ports = [.. Enumerable.Range(0, 3).Select(_ => (Ports.Free(), Ports.Free()))];
+    private readonly (int Remote, int Http)[] _ports = [.. Enumerable.Range(0, 4).Select(_ => (Ports.Free(), Ports.Free()))];
     private readonly IHost?[] _hosts = new IHost?[4];
 
     private TestDatabase Database => field ??= TestDatabase.Sqlite(Path.Combine(_folder, "sql.db"));
@@ -121,15 +121,14 @@ public sealed class ImportClusterTests : IAsyncLifetime
     private async Task StartAsync(int node, bool switches)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Configuration.AddInMemoryCollection([new("Actors:Cluster", "shop")]);
+        builder.Configuration.AddInMemoryCollection([new("Actors:Cluster", "shop"), new("Actors:Address", $"127.0.0.1:{_ports[node].Remote}")]);
         builder.Configuration.AddInMemoryCollection(node == ClientNode ? [] : new Dictionary<string, string?>
         {
             ["Actors:Node"] = $"n{node + 1}",
             ["Actors:DataDirectory"] = Path.Combine(_folder, $"n{node + 1}"),
-            ["Actors:Address"] = $"127.0.0.1:{_ports[node].Remote}",
             ["Actors:Http:Port"] = $"{_ports[node].Http}",
         });
-        foreach (var (index, ports) in _ports.Index())
+        foreach (var (index, ports) in _ports[..ClientNode].Index())
         {
             builder.Configuration[$"Actors:Seeds:{index}"] = $"127.0.0.1:{ports.Remote}";
             if (node != ClientNode)

@@ -157,7 +157,8 @@ internal sealed class BroadcastHandle : IBroadcast
             finally
             {
                 channel.Writer.TryComplete();       // the next delivery finds the channel closed and ends the subscription
-                if (channel.Reader.Count == 0 && !ended.IsCancellationRequested)
+                var hasReadAll = channel.Reader.Count == 0 && !ended.IsCancellationRequested;
+                if (hasReadAll && !settings.Spec.IsTotal)       // a total order has no digests
                     participant(new ListenerDone());
             }
 

@@ -121,7 +121,8 @@ public sealed class ImportClusterTests : IAsyncLifetime
     private async Task StartAsync(int node, bool switches)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Configuration.AddInMemoryCollection([new("Actors:Cluster", "shop"), new("Actors:Address", $"127.0.0.1:{_ports[node].Remote}")]);
+        builder.Configuration.AddInMemoryCollection([new("Actors:Cluster", "shop")]);
+        builder.Configuration["Actors:Address"] = $"127.0.0.1:{_ports[node].Remote}";
         builder.Configuration.AddInMemoryCollection(node == ClientNode ? [] : new Dictionary<string, string?>
         {
             ["Actors:Node"] = $"n{node + 1}",

@@ -1,3 +1,5 @@
+using System.Text;
+using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
 using Actors.Replication.Operations;
 
@@ -80,6 +82,20 @@ public sealed class ImportCommandTests
         await _owner.ClaimAsync(switches: true);
         await _owner.SwitchAsync(default);
         Assert.Equal((2 * ImportCommand.OffsetGap) + 1, (await _journal.ReadAllAsync("", 0, 0)).Last);
+    }
+
+    [Fact]
+    public async Task A_discard_keeps_the_roster()
+    {
+        _group.RaiseLevel(JournalMachine.SeventhLevel);
+        await _owner.ClaimAsync(switches: false);
+        var terms = new Terms(1, TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(3), []);
+        await _group.SubmitAsync(new RosterCommand(RosterAction.Announce, "n1", "n1") { Terms = terms, Members = ["n1"] }.ToCommand());
+
+        await DiscardAsync(ImportPhase.Importing, 0);
+
+        var roster = await _group.QueryAsync(new RosterQuery(Key: 1, Answers: 2, Version: 0, new HeartbeatMark(3, 0)).ToArray());
+        Assert.Contains("n1", Encoding.UTF8.GetString(roster.Payload.Span), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -25,7 +25,11 @@ internal static class StartCommand
         var request = ClusterRun.StartRequest(file, node);
         await File.WriteAllBytesAsync(request, []);
         using var http = new HttpClient(ClientIdentity.Load(ClusterRun.Read(file)?.Certs ?? "", "").Handler()) { Timeout = TimeSpan.FromSeconds(1) };
-        var now = await UpNodeCommand.WaitAsync(file, node, async now => !File.Exists(request) && (now.Pid == 0 || await IsLiveAsync(http, now)), $"{node} does not answer yet: see its log");
+        var silent = $"{node} does not answer yet: see its log";
+
+        // Only a state that is read after 'up' has removed the request shows the new process.
+        await UpNodeCommand.WaitAsync(file, node, _ => Task.FromResult(!File.Exists(request)), silent);
+        var now = await UpNodeCommand.WaitAsync(file, node, async now => now.Pid == 0 || await IsLiveAsync(http, now), silent);
         return now.Pid > 0 ? now : throw new CommandException(ExitCode.Unavailable, $"{node} did not start ({now.Ended}): see its log");
     }
 

@@ -10,7 +10,7 @@ public sealed class DiskReserveTests
     public void A_full_journal_takes_only_deletions_its_layout_the_roster_and_subscriptions() => Assert.Equal(
         [
             JournalRequest.DeleteEvents, JournalRequest.DeleteSnapshots, JournalRequest.Found, JournalRequest.ChangeRoster,
-            JournalRequest.Subscribe, JournalRequest.ExpireKeptEvents, JournalRequest.DropKeptEvents,
+            JournalRequest.Subscribe, JournalRequest.ExpireKeptEvents, JournalRequest.DropKeptEvents, JournalRequest.DiscardImport,
         ],
         Enum.GetValues<JournalRequest>().Where(request => !new JournalMachine().AddsData([(byte)request])));
 

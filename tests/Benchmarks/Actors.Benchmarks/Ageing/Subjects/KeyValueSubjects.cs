@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using Actors.Backups;
 using Actors.Hosting;
@@ -122,11 +123,13 @@ internal sealed class SessionSubject : Subject
         var client = System.ActorOf(
             GroupClient.Props(group, [.. node.Settings.Nodes.Keys], default, node.Peers, SystemClock.Instance, new ClientSettings()));
         var map = new KeyValueClient(new GroupHandle(group, client.Tell, client.Tell));
+        var time = Stopwatch.StartNew();
         var put = await map.PutAsync($"{number % 100}", Payload);
         System.Stop(client);
 
-        // On a busy machine, such a short session may expire before its write.
-        if (put.Outcome is not Outcome.Expired)
+        // On a busy machine, such a short session may expire before its write. A client that has sent the write twice cannot know that.
+        var hasOutlivedSession = put.Outcome is Outcome.Unknown && time.Elapsed >= Retention;
+        if (put.Outcome is not Outcome.Expired && !hasOutlivedSession)
             put.EnsureSuccess();
     }
 }

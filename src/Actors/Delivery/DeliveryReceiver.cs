@@ -47,7 +47,8 @@ internal sealed partial class DeliveryReceiver : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private TimeSpan Now => _environment.Clock.Elapsed;
+    /// <summary>Read once for each message of the mailbox, which may give hundreds to the consumer.</summary>
+    private TimeSpan Now { get; set; }
 
     public static Props Props(string name, IActorRef consumer, IPayloadCodec codec, DeliverySettings settings, DeliveryEnvironment environment)
         => LocalProps.Create(() => new DeliveryReceiver(name, consumer, codec, settings, environment));
@@ -61,6 +62,7 @@ internal sealed partial class DeliveryReceiver : UntypedActor, IWithTimers
 
     protected override void OnReceive(object message)
     {
+        Now = _environment.Clock.Elapsed;
         switch (message)
         {
             case DeliveryMessage or ConsumerTick when _consumerHasStopped: break;

@@ -134,7 +134,7 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
     private void StartEdge(SimNodeContext context, EdgeAddress address, Disk disk)
     {
         var host = HostOf(context, address, settings.IsOpen ? Join(context, address)
-            : DeadNodes.Count == 0 ? new ClusterNode(SimParts.Of(context, _group.InitialMembers), [_group])
+            : DeadNodes.Count == 0 ? new DisklessNode(SimParts.Of(context, _group.InitialMembers), [_group])
             : SimGroup.Run(simulation, context, [.. _group.InitialMembers, context.Id, .. DeadNodes], [_group], GroupLevel.Newest));
         var cache = new HttpCacheOptions { TimeProvider = host.Node.Time, Begin = host.Process.Begin };
         cache.Cancel = fetch => host.Process.Post(_ => fetch.Cancel(), null);
@@ -146,7 +146,7 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
     }
 
     /// <summary>Starts a node with seeds.</summary>
-    private ClusterNode Join(SimNodeContext context, EdgeAddress? edge)
+    private DiskNode Join(SimNodeContext context, EdgeAddress? edge)
     {
         var network = new SimAddresses(context, context.Id, []);
         IReadOnlyList<string> seeds = [.. _group.InitialMembers.Select(member => member.Value), settings.Edges[0].Name];
@@ -164,7 +164,7 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
                 EdgeAddresses = Roster.TextOf(edge),
             },
         };
-        return new ClusterNode(SimSettings.WithPatientRoot(parts), [_group]);
+        return new DiskNode(SimSettings.WithPatientRoot(parts), [_group]);
     }
 
     private SimHost HostOf(SimNodeContext context, EdgeAddress? edge, ClusterNode node)

@@ -50,8 +50,7 @@ public static class EffectHosting
 
     private static void Start(ActorSystem system, Type handler, string name, EffectSettings settings)
     {
-        var node = IHostedNode.Of(system).Node;
-        if (node.Clients is not null)
+        if (IHostedNode.Of(system).Node is not DiskNode node)
             throw Wrong(name, "a client node holds no effects: add the handler to the nodes with a disk");
         var machine = MachineOf(system, node, name) ?? throw Wrong(name, "there is no such group or keyspace: check the name");
         if (machine is not IEmitsEffects { Contract: ({ } effect, var command, var codec) })

@@ -15,11 +15,11 @@ internal sealed class GroupCatalog : IGroupCatalog
 {
     private static readonly IReadOnlyDictionary<string, string> NoSettings = ImmutableDictionary<string, string>.Empty;
 
-    private readonly ClusterNode _node;
+    private readonly DiskNode _node;
     private readonly DefinitionReader _reader;
     private readonly Catalog? _catalog;
 
-    public GroupCatalog(ClusterNode node, NodeSettings settings, ActorSystem system)
+    public GroupCatalog(DiskNode node, NodeSettings settings, ActorSystem system)
     {
         _node = node;
         _reader = new(settings) { Features = FeatureGroup.AllOf(system), JournalMachines = JournalViews.MachinesOf(system) };

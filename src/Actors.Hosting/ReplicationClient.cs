@@ -72,7 +72,7 @@ public static class ReplicationClient
         ClientSettings? settings = null) =>
         Cancellable.RunAsync(() => ConnectToKeyspaceAsync(system, nodes, keyspace, settings), cancellation);
 
-    private static ClusterNode Start(ActorSystem system, IReadOnlyDictionary<string, string> nodes, ClientSettings? settings)
+    private static DisklessNode Start(ActorSystem system, IReadOnlyDictionary<string, string> nodes, ClientSettings? settings)
     {
         ArgumentNullException.ThrowIfNull(system);
         ArgumentNullException.ThrowIfNull(nodes);
@@ -87,7 +87,7 @@ public static class ReplicationClient
         if (addresses.Count == 0)
             throw new ArgumentException("a client needs the address of at least one node", nameof(nodes));
         RefusedPeers.Survive(system);
-        var node = new ClusterNode(
+        var node = new DisklessNode(
             new NodeParts
             {
                 Nodes = [.. addresses.Keys],
@@ -99,8 +99,7 @@ public static class ReplicationClient
                 ActorOf = (props, _) => system.ActorOf(props),      // a system may have several clients of one group
                 Log = Logging.GetLogger(system, typeof(ReplicationClient)),
                 Client = (settings ?? new ClientSettings()).Validated(),
-            },
-            []);
+            });
         system.RegisterOnTermination(node.Jobs.Stop);
         return node;
     }

@@ -69,7 +69,7 @@ public sealed class ReplicationConnection : IAsyncDisposable, IDisposable
 
     private Task CloseAsync()
     {
-        ClientExtension.Of(_system).Node.Clients!.Close();
+        ClientExtension.Of(_system).Client.Node.Clients.Close();
         return _system.Terminate();
     }
 }

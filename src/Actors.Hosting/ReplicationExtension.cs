@@ -60,7 +60,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
 
         var calls = new RunningCalls(Path.GetFullPath(Path.Combine(Settings.DataDirectory, RunningCalls.FileName)));
         system.RegisterOnTermination(calls.Dispose);
-        Node = new ClusterNode(PartsOf(system, store, incarnation, calls), Settings.Groups);
+        Node = new DiskNode(PartsOf(system, store, incarnation, calls), Settings.Groups);
         Projections = Node.Root is { } root ? new ProjectionRoster(root.Local, root.Table, root.RetiredDeletions, Node.Replication) : null;
         Probes = Node.NewProbes();
         if (Node.Root is not null)
@@ -109,7 +109,9 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
     /// <inheritdoc cref="RocksDbStore.SkippedTombstones"/>
     public long SkippedTombstones => _files?.SkippedTombstones ?? 0;
 
-    public ClusterNode Node { get; }
+    public DiskNode Node { get; }
+
+    ClusterNode IHostedNode.Node => Node;
 
     public NodeProbes Probes { get; }
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Hosting.Journals;
 using Actors.Membership;
@@ -35,7 +36,7 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
         var copies = node.Replication.Groups.Where(IsCopy).OrderBy(id => id.Value.Length).ThenBy(id => id).ToList();
         return [.. used, .. copies.GroupBy(FirstOf, ClientOf).Select(copy => new JournalView(new JournalGroups([.. copy], "groups"), []))];
 
-        bool IsCopy(GroupId id) => node.Catalog?.Find(id.Value, isKeyspace: false) is not null
+        bool IsCopy(GroupId id) => (node as DiskNode)?.Catalog?.Find(id.Value, isKeyspace: false) is not null
             && node.DescriptorOf(id) is { Kind: GroupKind.Journal } && !used.Exists(view => view.Groups.Contains(id.Value));
 
         // The name of a first group may end in a number too, such as a date.

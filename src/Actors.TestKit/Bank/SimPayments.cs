@@ -37,7 +37,7 @@ internal sealed class SimPayments
     /// <summary>The order of each charge.</summary>
     public IEnumerable<int> Charges => _orders.Values;
 
-    public void AddTo(ClusterNode node, string name) =>
+    public void AddTo(DiskNode node, string name) =>
         node.AddEffectHandler(name, Settings, (offer, cancellation) => ChargeAsync(offer, node.Time, cancellation), NoLogger.Instance);
 
     private async Task<byte[]> ChargeAsync(EffectOffer offer, TimeProvider time, CancellationToken cancellation)

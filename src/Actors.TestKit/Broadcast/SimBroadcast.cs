@@ -142,12 +142,14 @@ public sealed class SimBroadcast
             context.Node.Clock.WallOffset = TimeSpan.FromSeconds(random.Chance(0.5) ? 20 : 100_000) * ((random.NextDouble() * 2) - 1.5);
         var replicated = ReplicatedGroup();
         var disk = replicated is null ? null : SimParts.DiskOf(_simulation, context);
-        var cluster = new ClusterNode(SimParts.Of(context, Nodes) with { Disk = disk }, replicated is null ? [] : [replicated]);
+        var parts = SimParts.Of(context, Nodes) with { Disk = disk };
+        var replicas = replicated is null ? ActorRefs.Nobody : new DiskNode(parts, [replicated]).Replicas;
         var settings = KeepsState ? _settings with { State = () => _states[context.Id] = new ListState(_simulation) } : _settings;
-        var node = cluster.StartBroadcast([WithKeys(settings, context.Id, context.Life)]);
-        _handles[context.Id] = (BroadcastHandle)cluster.Broadcast!;
+        var broadcast = new NodeBroadcast(parts, () => parts.Nodes, replicas, [WithKeys(settings, context.Id, context.Life)]);
+        var node = broadcast.Participants;
+        _handles[context.Id] = broadcast.Handle;
         if (_settings.Members.Count <= BroadcastSettings.MaxMembers)        // hints cost time for each pair of nodes, so a large group does without them
-            SimParts.PassHints(context, cluster);
+            context.OnHint(hint => Array.ForEach([replicas, node], to => to.Tell(new PeerHint(hint.Peer, hint.Suspected), sender: null)));
         var member = Checker.Begin(context.Id, context.Life);
         Listen(node, member, 0);
         _started?.Invoke(this, context);

@@ -25,7 +25,7 @@ internal sealed class SimMember(SimCluster cluster, NodeId name, SimSettings set
     public SimNode Machine { get; private set; } = machine;
 
     /// <summary>The latest run.</summary>
-    public ClusterNode Node { get; private set; } = null!;
+    public DiskNode Node { get; private set; } = null!;
 
     public IClusterAdmin Admin => Node.Admin;
 
@@ -116,7 +116,7 @@ internal sealed class SimMember(SimCluster cluster, NodeId name, SimSettings set
             ReplaceAfter = file.ReplaceAfter,
             Cluster = file.IsReleased ? null : JoiningOf(file, network, store),
         };
-        Node = new ClusterNode(file.Parts(parts), file.AllGroups());
+        Node = new DiskNode(file.Parts(parts), file.AllGroups());
         _life = context.Node.CurrentLife;
         foreach (var keyspace in file.Keyspaces)
             Node.AddKeyspace(keyspace with { IsOpen = file.IsOpen, Nodes = [.. file.Listed.Union([Name])] });
@@ -129,7 +129,7 @@ internal sealed class SimMember(SimCluster cluster, NodeId name, SimSettings set
         return true;
     }
 
-    private static async Task EndStartAsync(ClusterNode node, SimSettings file, CancellationToken stop)
+    private static async Task EndStartAsync(DiskNode node, SimSettings file, CancellationToken stop)
     {
         await Task.Delay(file.StartTime, node.Time, stop).ConfigureAwait(false);
         foreach (var group in file.LateGroups)

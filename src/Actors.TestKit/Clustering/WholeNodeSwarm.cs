@@ -68,7 +68,7 @@ internal abstract class WholeNodeSwarm(SimCluster cluster)
         .MaxBy(map => map?.Version)?.Moves.Any(move => move.IsUnderWay) is true;
 
     /// <summary>Starts work on a node that runs, after the present step.</summary>
-    protected void Start(Func<ClusterNode, Task> work) => _simulation.After(TimeSpan.Zero, () =>
+    protected void Start(Func<DiskNode, Task> work) => _simulation.After(TimeSpan.Zero, () =>
     {
         if (Awake is [_, ..] members && Any(members).Node is var node)
             node.Jobs.Start("use the cluster", _ => work(node));

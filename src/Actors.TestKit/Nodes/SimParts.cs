@@ -34,7 +34,7 @@ internal static class SimParts
     }
 
     /// <summary>Passes the hints of the simulated membership service to a node.</summary>
-    public static void PassHints(SimNodeContext context, ClusterNode node) => context.OnHint(hint => node.Hint(hint.Peer, hint.Suspected));
+    public static void PassHints(SimNodeContext context, DiskNode node) => context.OnHint(hint => node.Hint(hint.Peer, hint.Suspected));
 
     // If the disk fails at once, the replicas fail soon too, so the number does not matter.
     private static long StartOf(IStore store, Timing.IClock clock)

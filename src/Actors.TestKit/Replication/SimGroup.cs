@@ -270,7 +270,7 @@ public sealed class SimGroup
     private void StartDirectory(SimNodeContext context) => Run(_simulation, context, _directory!.InitialMembers, [_directory], GroupLevel.Newest);
 
     /// <summary>Starts a node with replicas.</summary>
-    internal static ClusterNode Run(
+    internal static DiskNode Run(
         Simulation simulation, SimNodeContext context, IReadOnlyList<NodeId> nodes, IReadOnlyList<GroupSettings> groups, int levelKnown,
         ViewInvariants? views = null, Func<GroupId, MemberId, Epoch, bool>? isReplaced = null) => new(
         SimParts.Of(context, nodes) with

@@ -245,7 +245,7 @@ internal sealed class KeyspaceSwarm
     {
         var busy = new BusyProcess(context, () => 0, () => DelayMs(context, _lateSteps, 2_000));
         var (node, keyspace) = Start(context, context.Peers, busy.Before, believesItLeads: _hasOutages ? false : _allLead ? true : null);
-        SimParts.PassHints(context, node);
+        SimParts.PassHints(context, (DiskNode)node);
         context.Node.Disk.ReportsSizes = _reshapesItself;
         _operator.Reshape(node, context.Random, _pause * _settings.Nodes.Count * (_reshapesItself ? 3 : 1), _isToAndFro, Note);
         if (_hosts.IndexOf(context.Id) is >= 0 and var host)
@@ -263,9 +263,9 @@ internal sealed class KeyspaceSwarm
             Between = send => between(message => send(Watched(message))),
             Leads = leads => _isCalm ? leads : believesItLeads ?? leads,
         };
-        var node = _nodes[context.Id] = new ClusterNode(
-            _isDrained ? parts with { ReplaceAfter = TimeSpan.FromSeconds(2) } : parts,
-            [ReplicatedRegister.GroupOn(ShardMaps.Group, _settings.Nodes)]);
+        parts = _isDrained ? parts with { ReplaceAfter = TimeSpan.FromSeconds(2) } : parts;
+        var maps = ReplicatedRegister.GroupOn(ShardMaps.Group, _settings.Nodes);
+        var node = _nodes[context.Id] = parts.Disk is null ? new DisklessNode(parts, maps) : new DiskNode(parts, [maps]);
         return (node, node.AddKeyspace(_settings));
     }
 

@@ -15,58 +15,33 @@ using Akka.Event;
 
 namespace Actors.Clustering;
 
-/// <summary>One node: its groups, keyspaces, broadcast groups and jobs. Applications, clients and the simulator all build it.</summary>
-internal sealed class ClusterNode : IGroupHost
+/// <summary>What a <see cref="DiskNode"/> and a <see cref="DisklessNode"/> share: jobs, and the clients of groups and keyspaces.</summary>
+internal abstract class ClusterNode : ILocalGroups
 {
-    private readonly NodeParts _parts;
-    private readonly Action<object> _send;
-    private readonly ConcurrentDictionary<GroupId, GroupSettings> _settings = [];      // by name
-    private readonly ConcurrentDictionary<GroupId, GroupMode> _modes = [];      // of the groups that were changed
-    private readonly ConcurrentDictionary<GroupId, GroupDescriptor> _descriptors = [];
-    private readonly ConcurrentDictionary<GroupId, ReplicaRole> _roles = [];
-    private readonly ConcurrentDictionary<GroupId, DeclaredGroup> _declared = [];       // by name
-    private readonly ConcurrentDictionary<string, EffectWorker> _effectWorkers = [];
-    private readonly Lock _starting = new();        // so that no group starts after it was dropped
+    protected readonly NodeParts _parts;
+    protected readonly Action<object> _send;
+    protected readonly ConcurrentDictionary<GroupId, GroupSettings> _settings = [];      // by name
+    protected readonly ConcurrentDictionary<GroupId, GroupDescriptor> _descriptors = [];
+
     private readonly Dictionary<GroupId, IActorRef> _nearHolders = [];
     private volatile IReadOnlyList<ShardBalancer> _balancers = [];
-    private IActorRef _participants = ActorRefs.Nobody;
 
-    /// <summary>Starts the node.</summary>
-    /// <param name="parts">What it is built from.</param>
-    /// <param name="groups">The groups of the configuration. Others may follow by <see cref="AddGroup"/>, except the directory.</param>
-    public ClusterNode(NodeParts parts, IReadOnlyList<GroupSettings> groups)
+    protected ClusterNode(NodeParts parts)
     {
         _parts = parts;
         Jobs = new Jobs(parts.Time, parts.Log);
         Replication = new ReplicationHandle(parts.Node, () => Nodes) { FindKeys = KeysOf };
         Admin = new ClusterAdmin(this);
-        Clients = parts.Disk is null ? new GroupClients(parts) : null;
-        _send = parts.Between(Clients is not null ? Clients.Tell : message => Replicas.Tell(message, ActorRefs.NoSender));
-        if (parts.Disk is { } disk)
-        {
-            Root = parts.Cluster is { } cluster ? new ClusterRoot(this, parts, cluster, disk) : null;
-            groups = [.. groups.Select(Declare)];
-            Replicas = parts.ActorOf(ReplicationNode.Props(EnvironmentOf(disk), groups, parts.Client), ReplicationNode.Name);
-            Root?.Start();
-        }
-
-        foreach (var group in groups)
-            Know(group, isShard: false, isLate: false);
+        _send = parts.Between(Deliver);
     }
 
     public NodeId Id => _parts.Node;
 
     /// <summary>The present nodes.</summary>
-    public IReadOnlyList<NodeId> Nodes => Root?.Local.Nodes ?? Clients?.Nodes ?? _parts.Nodes;
-
-    /// <summary>Null on a node with a disk.</summary>
-    public GroupClients? Clients { get; }
+    public abstract IReadOnlyList<NodeId> Nodes { get; }
 
     /// <summary>Null without <see cref="NodeParts.Cluster"/>.</summary>
-    public ClusterRoot? Root { get; }
-
-    /// <summary>Null before <see cref="StartCatalog"/>.</summary>
-    public Catalog? Catalog { get; private set; }
+    public virtual ClusterRoot? Root => null;
 
     public Examination Examination => new(this, Root?.Metadata, Root?.Decommissions);
 
@@ -81,14 +56,8 @@ internal sealed class ClusterNode : IGroupHost
 
     public IClusterAdmin Admin { get; }
 
-    /// <summary>The actor that supervises the replicas; nobody on a node without a disk.</summary>
-    public IActorRef Replicas { get; } = ActorRefs.Nobody;
-
-    /// <summary>Null before <see cref="StartBroadcast"/>.</summary>
-    public IBroadcast? Broadcast { get; private set; }
-
-    /// <summary>Null before <see cref="StartBroadcast"/>.</summary>
-    public BroadcastMoves? BroadcastMoves { get; private set; }
+    /// <summary>Null before <see cref="DiskNode.StartBroadcast"/>.</summary>
+    public virtual IBroadcast? Broadcast => null;
 
     /// <summary>One for each keyspace of <see cref="AddKeyspace"/>.</summary>
     public IReadOnlyList<ShardBalancer> Balancers => _balancers;
@@ -99,34 +68,20 @@ internal sealed class ClusterNode : IGroupHost
     /// <summary>The operator's wishes for all keyspaces.</summary>
     public BalanceSwitch Balance => new(new ClusterTable(Connect(ShardMaps.Group)));
 
-    /// <summary>Starts another group. Nothing changes if the node has it already.</summary>
-    public GroupHandle AddGroup(GroupSettings group) => Start(group, isShard: false);
-
-    /// <summary>Starts another group of the program. Unlike a created group, it begins again when its name was deleted.</summary>
-    public GroupHandle AddDeclaredGroup(GroupSettings group)
-    {
-        lock (_starting)
-            return AddGroup(Declare(group));
-    }
-
     /// <summary>The client of a group that this node has, or that a node without replicas knows only by its name.</summary>
-    public GroupHandle Connect(GroupId group) => _parts.Disk is null ? ClientOf(group) : Replication.Find(group);
+    public abstract GroupHandle Connect(GroupId group);
 
     /// <summary>This node's copy of the metadata group. It is empty in a cluster without that group.</summary>
-    public RootCopy Metadata => Root?.Local.Copy ?? Clients?.Metadata ?? RootCopy.Empty;
+    public abstract RootCopy Metadata { get; }
 
     /// <summary>The client of any group, also of one that is not in the settings of this node.</summary>
     public GroupHandle ClientOf(GroupId group) => HandleOf(() => group);
 
-    public SeparateClient SeparateClientOf(GroupId group, string use, ClientSettings settings) => new(group, use, settings, _parts, () =>
-    {
-        List<NodeId> nodes = [.. (Root?.Local.HoldersOf(group) ?? []).Union(Nodes).DefaultIfEmpty(_parts.Node)];
-        return Clients?.NodesFor(group) ?? new NodesChanged(nodes, nodes);
-    });
+    public SeparateClient SeparateClientOf(GroupId group, string use, ClientSettings settings) =>
+        new(group, use, settings, _parts, () => NodesFor(group));
 
     /// <summary>The settings of a group, with its present mode as far as this node knows it. Null for an unknown group.</summary>
-    public GroupSettings? SettingsOf(GroupId group) =>
-        _settings.TryGetValue(group.Name, out var settings) ? _modes.GetValueOrDefault(settings.Id)?.ApplyTo(settings) ?? settings : null;
+    public virtual GroupSettings? SettingsOf(GroupId group) => _settings.GetValueOrDefault(group.Name);
 
     /// <summary>Null for a group that this node's program lacks.</summary>
     /// <remarks>It is made at the first call, because a factory that throws must fail only its own group.</remarks>
@@ -162,120 +117,6 @@ internal sealed class ClusterNode : IGroupHost
         return keyspace;
     }
 
-    /// <summary>Calls a handler for the effects of a group or keyspace that this node leads. Null when it has a handler already.</summary>
-    /// <param name="handle">See <see cref="EffectParts.Handle"/>.</param>
-    /// <param name="log">Gets the failures of the handler.</param>
-    public EffectWorker? AddEffectHandler(
-        string name, EffectSettings settings, Func<EffectOffer, CancellationToken, Task<byte[]>> handle, ILoggingAdapter log)
-    {
-        var failures = new ExceptionLog(_parts.Clock, log);
-        var parts = new EffectParts(name, settings, handle)
-        {
-            Node = Id,
-            Time = Time,
-            OwnerOf = (group, row) => Destinations.OwnerOf(this, Root?.Local.Copy, group, row),
-            LogFailure = (offer, failure) => failures.WriteOfEffect(name, offer.Attempts + 1, failure),
-        };
-        var worker = new EffectWorker(parts, Jobs.Part(), new Random(_parts.Random.Next()));
-        return _effectWorkers.TryAdd(name, worker) ? worker : null;
-    }
-
-    /// <summary>Starts the created groups and keyspaces. The node must have a root, and those of its configuration.</summary>
-    public Catalog StartCatalog(IDefinitionReader reader, ILoggingAdapter log)
-    {
-        var pause = TimeSpan.FromSeconds(1);
-        Catalog = new Catalog(this, Root!.Metadata, Root.Greeter, Root.RetiredDeletions, Root.Absences, reader, log);
-        RepeatAsLeader(ReservedGroups.Root, "end deletions", pause, Catalog.Deletions.EndAsync);
-        RepeatAsLeader(ReservedGroups.Root, "take late nodes into created groups", pause, Catalog.Creations.TakeInLateAsync);
-        return Catalog;
-    }
-
-    public NodeProbes NewProbes() => new(this, Examination, Root?.Local, Root?.Backups);
-
-    /// <summary>The node must have a root.</summary>
-    public ClusterMeter NewMeter() => new(this, Examination, Root!.Local, Root.Backups);
-
-    /// <summary>Ends the groups and keyspaces that the root has deleted, and frees their disk.</summary>
-    public void DropDeleted()
-    {
-        var copy = Root!.Local.Copy;
-        var ended = _balancers.Where(balancer => copy.IsDeleted(balancer.Settings.FirstShard)).ToList();
-        _balancers = [.. _balancers.Except(ended)];
-        foreach (var keyspace in ended.Select(balancer => balancer.Keyspace))
-        {
-            Replication.RemoveKeyspace(keyspace.Name);
-            Root.Greeter.RemoveKeyspace(keyspace.Name);
-            keyspace.End();
-            if (!_nearHolders.Remove(keyspace.Id, out var holders))
-                continue;
-            _send(new ServeRequests(keyspace.Id, ActorRefs.Nobody));
-            holders.Tell(PoisonPill.Instance, ActorRefs.NoSender);
-        }
-
-        lock (_starting)
-        {
-            foreach (var (name, group) in _settings.Where(group => copy.IsDeleted(group.Value.Id)))
-            {
-                _settings.TryRemove(name, out _);
-                _modes.TryRemove(group.Id, out _);
-                _descriptors.TryRemove(group.Id, out _);
-                _roles.TryRemove(group.Id, out _);
-                var declared = _declared.GetValueOrDefault(name);
-                var keepsClient = declared?.Id == group.Id && !copy.IsDeleted(declared.Follow(copy).Id);
-                if (!keepsClient)
-                    Replication.Remove(name);
-            }
-
-            foreach (var (_, declared) in _declared.Where(each => !_settings.ContainsKey(each.Key)).OrderBy(each => each.Key))
-                AddGroup(declared.Follow(copy));
-
-            Root.Greeter.ForgetDeleted();
-            _send(new DropDeleted());
-        }
-    }
-
-    /// <summary>Opens a keyspace that a node without replicas knows only by its name.</summary>
-    /// <exception cref="Replication.Operations.OperationFailedException">The nodes do not answer, or know no such keyspace.</exception>
-    public async Task<Keyspace> ConnectToKeyspaceAsync(string name, ReadMode mode = ReadMode.Linearizable)
-    {
-        var map = await new ShardMapTable(Connect(ShardMaps.Group), name).ReadAsync(mode).ConfigureAwait(false);
-        var keyspace = KeyspaceOf(name, map.Order, map.Generation, null);
-        keyspace.Open(map);
-        new ShardMaps(keyspace, null, _ => { }, _parts.Log).Start(Jobs);
-        return keyspace;
-    }
-
-    /// <summary>Starts the participants. The groups of the node must include those that hold their order and their views.</summary>
-    public IActorRef StartBroadcast(IReadOnlyList<BroadcastSettings> groups)
-    {
-        var environment = new BroadcastEnvironment
-        {
-            Start = _parts.Disk?.Start ?? 0,
-            Node = Id,
-            Peers = _parts.Peers,
-            Clock = _parts.Clock,
-            Seed = _parts.Random.Next(),
-            Orderer = group =>
-                new ReplicatedOrderer(ReplicatedOrderer.NameFor(group.Id), Replicas, group.DeliveredKept, group.MaxBufferedBytes),
-            Views = new ReplicatedRegister(Replicas, ReplicatedRegister.Views),
-            ClusterNodes = () => Nodes,
-            Continuations = _parts.Continuations,
-            Ended = _parts.Ended,
-        };
-        groups = Root is { Settings.IsOpen: true } ? [.. groups.Select(group => group with { IsOpen = true })] : groups;
-        (var handle, _participants) = BroadcastHandle.Start(_parts.ActorOf, environment, groups);
-        (Broadcast, BroadcastMoves) = (handle, new BroadcastMoves(handle, Time));
-        if (Root is { } root && groups.Any(group => group.MayJoin is not null))
-            Jobs.Repeat("move broadcast groups", TimeSpan.FromSeconds(1), _ => root.Decommissions.MoveBroadcastAsync(_parts.Log));
-        foreach (var group in Root is { Settings.IsOpen: true } ? groups.Where(group => !group.AllNodes) : [])
-        {
-            var founders = new BroadcastFounders(handle, Root!.Local, Root.Settings.InitialNodes, Time, _parts.Log);
-            Jobs.Start($"begin broadcast group {group.Id}", stop => founders.RunAsync(group, stop));
-        }
-
-        return _participants;
-    }
-
     /// <summary>Repeats a job while this node believes that it leads a group. Two nodes may believe that at the same time.</summary>
     /// <param name="group">The group.</param>
     /// <param name="name">See <see cref="Jobs.Repeat"/>.</param>
@@ -287,93 +128,44 @@ internal sealed class ClusterNode : IGroupHost
         GroupId group, string name, TimeSpan pause, Func<CancellationToken, Task> work, Action? rest = null, Jobs? jobs = null) =>
         (jobs ?? Jobs).Repeat(name, pause, stop =>
         {
-            if (_parts.Leads(_roles.GetValueOrDefault(group) is ReplicaRole.Primary or ReplicaRole.Head))
+            if (_parts.Leads(Leads(group)))
                 return work(stop);
             rest?.Invoke();
             return Task.CompletedTask;
         });
 
-    /// <summary>Passes on what the membership service believes about another node.</summary>
-    public void Hint(NodeId peer, bool isSuspected)
+    protected abstract MemoryBudget? Memory { get; }
+
+    /// <summary>Passes a message to the actors of this node's groups.</summary>
+    protected abstract void Deliver(object message);
+
+    protected abstract GroupHandle Start(GroupSettings group, bool isShard);
+
+    protected virtual bool Leads(GroupId group) => false;
+
+    protected virtual NodesChanged NodesFor(GroupId group)
     {
-        Replicas.Tell(new PeerHint(peer, isSuspected), ActorRefs.NoSender);
-        _participants.Tell(new PeerHint(peer, isSuspected), ActorRefs.NoSender);
+        List<NodeId> nodes = [.. (Root?.Local.HoldersOf(group) ?? []).Union(Nodes).DefaultIfEmpty(_parts.Node)];
+        return new NodesChanged(nodes, nodes);
     }
 
-    /// <summary>Takes a message of another node.</summary>
-    public void Receive(object message)
+    protected void DropKeyspaces(ClusterRoot root, RootCopy copy)
     {
-        if (message is ReplicationMessage or BroadcastMessage)
-            (message is ReplicationMessage ? Replicas : _participants).Tell(message, ActorRefs.NoSender);
-    }
-
-    private ReplicationEnvironment EnvironmentOf(NodeDisk disk) => _parts.Environment(new ReplicationEnvironment
-    {
-        Cluster = disk.Cluster,
-        Node = Id,
-        Nodes = _parts.Nodes,
-        Incarnation = disk.Incarnation,
-        Store = disk.Store,
-        DiskWatch = Root?.DiskWatch,
-        Start = disk.Start,
-        Memory = disk.Memory,
-        Damage = disk.Damage,
-        Volume = disk.Volume,
-        RequestBudget = disk.Memory is null ? null : new RequestBudget(disk.Memory),
-        Peers = _parts.Peers,
-        Clock = _parts.Clock,
-        Seed = _parts.Random.Next(),
-        ViewAuthority = client => new DirectoryClient(client),
-        ModeFound = (group, mode) => _modes[group] = mode,
-        RoleFound = OnRole,
-        FindDestination = envelope => Destinations.Find(this, Root?.Local.Copy, envelope),
-        FindEffectWorker = _effectWorkers.GetValueOrDefault,
-        Root = Root?.Local,
-        IsReplaced = Root is null ? null : Root.Local.IsReplaced,
-    });
-
-    private ShardPlacer StartShardPlacer(ShardPace pace)
-    {
-        var placer = new ShardPlacer(() => _balancers, new Placer(ClientOf, Time, _parts.Log), Balance, Root?.ShardNodes, Time);
-        RepeatAsLeader(ShardMaps.Group, "place the shards", pace.Balance, placer.PlaceAsync, placer.Rest);
-        return placer;
-    }
-
-    private void OnRole(GroupId group, ReplicaRole role)
-    {
-        _roles[group] = role;
-        if (role is ReplicaRole.OutOfService)
-            Root?.Local.NoteFailed(group);
-    }
-
-    // The actor hears of the group first, because a caller that finds it may use it at once.
-    private GroupHandle Start(GroupSettings group, bool isShard)
-    {
-        lock (_starting)
+        var ended = _balancers.Where(balancer => copy.IsDeleted(balancer.Settings.FirstShard)).ToList();
+        _balancers = [.. _balancers.Except(ended)];
+        foreach (var keyspace in ended.Select(balancer => balancer.Keyspace))
         {
-            if (Root?.Local.IsDeleted(group.Id) is true)
-                return ApplicationClientOf(group.Id);
-            _send(new StartGroup(group.Validated()));
-            return Know(group, isShard, isLate: true);
+            Replication.RemoveKeyspace(keyspace.Name);
+            root.Greeter.RemoveKeyspace(keyspace.Name);
+            keyspace.End();
+            if (!_nearHolders.Remove(keyspace.Id, out var holders))
+                continue;
+            _send(new ServeRequests(keyspace.Id, ActorRefs.Nobody));
+            holders.Tell(PoisonPill.Instance, ActorRefs.NoSender);
         }
     }
 
-    private GroupHandle Know(GroupSettings group, bool isShard, bool isLate)
-    {
-        var handle = Replication.Add(ApplicationClientOf(group.Id), isShard);
-        _settings.TryAdd(group.Id.Name, group);
-        Root?.Greeter.Add(group, isLate);
-        return handle;
-    }
-
-    private MemoryBudget? Memory => _parts.Disk is { } disk ? disk.Memory : _parts.ClientMemory;
-
-    private GroupSettings Declare(GroupSettings group) => _declared.GetOrAdd(group.Id, new DeclaredGroup(group)).Follow(Root?.Local.Copy);
-
-    private GroupHandle ApplicationClientOf(GroupId group) =>
-        _declared.TryGetValue(group.Name, out var declared) && declared.Id == group ? HandleOf(() => declared.Id) : ClientOf(group);
-
-    private GroupHandle HandleOf(Func<GroupId> group) =>
+    protected GroupHandle HandleOf(Func<GroupId> group) =>
         new(group().Name, message => _send(new ForClient(group(), message)), message => _send(new ForReplica(group(), message)))
         {
             Time = Time,
@@ -382,7 +174,7 @@ internal sealed class ClusterNode : IGroupHost
             WatchBytes = Memory?.ShareOf(groups: 1).History ?? long.MaxValue,     // a watch that resumes gets a whole history
         };
 
-    private Keyspace KeyspaceOf(string name, PlaceOrder order, int generation, KeyspaceSettings? settings) =>
+    protected Keyspace KeyspaceOf(string name, PlaceOrder order, int generation, KeyspaceSettings? settings) =>
         new(name, order, ClientOf, _parts.Client.RequestTimeout)
         {
             Settings = settings,
@@ -390,6 +182,13 @@ internal sealed class ClusterNode : IGroupHost
             Table = new ShardMapTable(Connect(ShardMaps.Group), name, generation),
             Jobs = Jobs.Part(),
         };
+
+    private ShardPlacer StartShardPlacer(ShardPace pace)
+    {
+        var placer = new ShardPlacer(() => _balancers, new Placer(ClientOf, Time, _parts.Log), Balance, Root?.ShardNodes, Time);
+        RepeatAsLeader(ShardMaps.Group, "place the shards", pace.Balance, placer.PlaceAsync, placer.Rest);
+        return placer;
+    }
 
     private void ShareNearCopies(Keyspace keyspace, IReadOnlyList<NodeId> region)
     {

@@ -9,11 +9,11 @@ internal sealed class ClusterRoot
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    private readonly ClusterNode _self;
+    private readonly DiskNode _self;
     private readonly NodeParts _parts;
 
     /// <summary>Reads what the store has. Nothing runs before <see cref="Start"/>.</summary>
-    public ClusterRoot(ClusterNode self, NodeParts parts, ClusterSettings settings, NodeDisk disk)
+    public ClusterRoot(DiskNode self, NodeParts parts, ClusterSettings settings, NodeDisk disk, Func<BroadcastMoves?> broadcast)
     {
         (_self, _parts, Settings) = (self, parts, settings);
         var store = new RootStore(disk.Store);
@@ -33,7 +33,7 @@ internal sealed class ClusterRoot
         Greeter = new Greeter(self, parts, Local, store, DiskWatch);
         Metadata = new ClusterMetadata(self, Local, Greeter, settings.Network);
         ShardNodes = new ShardNodes(Local);
-        Decommissions = new Decommissions(self, Metadata, Greeter, () => self.BroadcastMoves);
+        Decommissions = new Decommissions(self, Metadata, Greeter, broadcast);
         Backups = new ClusterBackups(self, Metadata, parts, () => self.Catalog);
         Absences = new AbsenceReporter(Local, Table, self.Replication, disk.Store, self.ClientOf);
         RetiredDeletions = new RetiredDeletions(Local, Table, self.ClientOf, parts.Time);

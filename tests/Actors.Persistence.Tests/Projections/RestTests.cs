@@ -125,7 +125,7 @@ public sealed class RestTests : IDisposable
     private void Start(SimNodeContext context)
     {
         var parts = SimParts.Of(context, Nodes) with { Disk = SimParts.DiskOf(_simulation, context) };
-        var node = _nodes[context.Id] = new ClusterNode(parts,
+        var node = _nodes[context.Id] = new DiskNode(parts,
         [
             Group(Journal, () => new JournalMachine()),
             Group(Model, () => new EventCounter()),

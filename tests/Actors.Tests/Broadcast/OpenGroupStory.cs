@@ -150,7 +150,7 @@ internal sealed class OpenGroupStory : IDisposable
     private void Start(SimNodeContext context)
     {
         var parts = SimParts.Of(context, [.. new[] { Keeper, context.Id }.Distinct()]) with { Disk = SimParts.DiskOf(Simulation, context) };
-        var node = new ClusterNode(parts, [ReplicatedRegister.GroupOn(ReplicatedRegister.Views, [Keeper])]);
+        var node = new DiskNode(parts, [ReplicatedRegister.GroupOn(ReplicatedRegister.Views, [Keeper])]);
         var environment = new BroadcastEnvironment
         {
             Start = LeastIncarnation,

@@ -371,11 +371,11 @@ public sealed class CatalogStoryTests : IDisposable
         return _cluster.Begin();
     }
 
-    private ClusterNode Outsider(string name)
+    private DisklessNode Outsider(string name)
     {
-        ClusterNode client = null!;
+        DisklessNode client = null!;
         _cluster.Simulation.Network.ReplicaName = _ => ReplicationNode.Name;
-        _cluster.Simulation.AddNode(name, context => client = new ClusterNode(SimParts.Of(context, Three), []));
+        _cluster.Simulation.AddNode(name, context => client = new DisklessNode(SimParts.Of(context, Three)));
         _cluster.Wait(0.1);
         return client;
     }

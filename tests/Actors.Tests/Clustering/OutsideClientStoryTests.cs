@@ -52,9 +52,9 @@ public sealed class OutsideClientStoryTests
     private static NodeId NodeThatAnswers(SimCluster cluster, int known)
     {
         var (simulation, last, answering) = (cluster.Simulation, default(NodeId), new List<NodeId>());
-        ClusterNode outsider = null!;
+        DisklessNode outsider = null!;
         simulation.Network.ReplicaName = _ => ReplicationNode.Name;
-        simulation.AddNode("client", context => outsider = new ClusterNode(SimParts.Of(context, SimSettings.Names(known)), []));
+        simulation.AddNode("client", context => outsider = new DisklessNode(SimParts.Of(context, SimSettings.Names(known))));
         simulation.World.OnSent += message => last = message is Replies replies && replies.Group == Stock ? replies.From : last;
         cluster.Wait(0.1);
         var client = new KeyValueClient(outsider.Connect(Stock));

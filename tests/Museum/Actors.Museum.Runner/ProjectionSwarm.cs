@@ -168,7 +168,7 @@ internal sealed class ProjectionSwarm
             Group(Model, NewModel), Group(ProjectionControl.Group, () => new ProjectionControl { Time = new SimTime(context) }),
         ];
         var parts = SimParts.Of(context, Nodes) with { Disk = SimParts.DiskOf(_simulation, context) };
-        var (node, time) = (new ClusterNode(_states.Watch(parts), groups), new SimTime(context));
+        var (node, time) = (new DiskNode(_states.Watch(parts), groups), new SimTime(context));
         _nodes[context.Id] = node;
         SimParts.PassHints(context, node);
         var clients = Array.ConvertAll(_journal, id => new JournalClient(node.Connect(id), time, TimeSpan.FromSeconds(3)));

@@ -38,12 +38,12 @@ internal sealed class ClientNode
     public ClientNode(NodeParts parts, ClientJoining settings)
     {
         (_parts, ClusterId) = (parts, settings.Id ?? 0);
-        Node = new ClusterNode(parts, []);
+        Node = new DisklessNode(parts);
         Node.Replication.OpenGroup = Node.ClientOf;
         Node.Replication.OpenKeyspace = name => new LateKeyspace(name, this, parts.Client.RequestTimeout);
         Node.Replication.FindKeys = name => FindGroup(name) ?? Node.Replication.FindKeyspace(name)?.Keys
             ?? _undecided.GetOrAdd(name, _ => new LateKeyspace(name, this, parts.Client.RequestTimeout)).KeysOrGroup;
-        Node.Clients!.Follow(_view = new ClientView(RootCopy.Empty, [], settings.Unreachable("")));
+        Node.Clients.Follow(_view = new ClientView(RootCopy.Empty, [], settings.Unreachable("")));
         _visitor = parts.ActorOf(LocalProps.Create(() => new Visitor(this, parts, settings)), "replication-visitor");
         Node.Clients.Lacks = group => _visitor.Tell(new Visitor.Lacks(group), ActorRefs.NoSender);
         Node.Jobs.Repeat("look up the seeds", Pause, async stop =>
@@ -54,7 +54,7 @@ internal sealed class ClientNode
         Node.Jobs.Repeat("log what the client node waits for", 3 * Pause, _ => LogAsync());
     }
 
-    public ClusterNode Node { get; }
+    public DisklessNode Node { get; }
 
     public ClientView View => _view;
 
@@ -71,15 +71,15 @@ internal sealed class ClientNode
     /// <summary>Null while the view has no such group.</summary>
     public IReplicatedGroup? FindGroup(string name) => View.HoldersOf(new GroupId(name)) is [] ? null : Node.Replication.Group(name);
 
-    public void Follow(ClientView view) => Node.Clients!.Follow(_view = view);
+    public void Follow(ClientView view) => Node.Clients.Follow(_view = view);
 
     /// <summary>Stops the jobs, and ends the sessions in all groups that answer soon.</summary>
-    public Task StopAsync() => Task.WhenAll(Node.Clients!.Used.Select(EndSessionAsync).Prepend(Node.Jobs.StopAsync()));
+    public Task StopAsync() => Task.WhenAll(Node.Clients.Used.Select(EndSessionAsync).Prepend(Node.Jobs.StopAsync()));
 
     private Task EndSessionAsync(GroupId group)
     {
         var done = new TaskCompletionSource(_parts.Continuations);
-        Node.Clients!.Tell(new ForClient(group, new EndSession(Pause, done.SetResult)));
+        Node.Clients.Tell(new ForClient(group, new EndSession(Pause, done.SetResult)));
         return done.Task;
     }
 

@@ -44,13 +44,14 @@ internal sealed class Story : IDisposable
     /// <param name="hesitations">The share of queries in which a replica that reads by a lease pauses for a while.</param>
     /// <param name="levelKnown">The group level that the program of a node knows in its present run; by default the newest.</param>
     /// <param name="wiring">Can replace the state machine.</param>
+    /// <param name="logLevel">Akka's level.</param>
     public Story(
         int nodes, Func<GroupSettings, GroupSettings>? change = null, int spares = 0, int directoryNodes = 3, double hesitations = 0, Func<SimNodeContext, int>? levelKnown = null,
-        SimGroupOptions? wiring = null)
+        SimGroupOptions? wiring = null, string logLevel = "WARNING")
     {
         wiring ??= new SimGroupOptions();
         var trace = new SimulationOptions { TraceFile = Environment.GetEnvironmentVariable("STORY_TRACE") };     // the file gets the steps of a failing story
-        Simulation = new Simulation(seed: 1, wiring.Apply(trace));
+        Simulation = new Simulation(seed: 1, wiring.Apply(trace with { LogLevel = logLevel }));
         Simulation.HintFaults = new HintFaults { Missing = 1 };     // membership events are missing unless a story needs them, so the group's own heartbeats must be enough
         var settings = new GroupSettings
         {

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Akka.Event;
 
 namespace Actors.Replication.PrimaryBackup;
 
@@ -6,6 +7,7 @@ namespace Actors.Replication.PrimaryBackup;
 internal sealed partial class PrimaryBackupReplica
 {
     private readonly Candidacy _candidacy = new();
+    private readonly ElectionLog _electionLog = new();
 
     /// <summary>False while the log is closed, because the directory may have begun another mode.</summary>
     private bool MayElect => !IsClosed;
@@ -76,6 +78,7 @@ internal sealed partial class PrimaryBackupReplica
 
     private void Ask(RequestVote request)
     {
+        LogVote(request, refusal: null);
         foreach (var member in _views.Everyone)
         {
             if (member.Node != Id.Node)
@@ -177,9 +180,14 @@ internal sealed partial class PrimaryBackupReplica
     private void OnRequestVote(RequestVote m)
     {
         if (_views.IsEmpty && !_settings.IsLossy)
+        {
+            LogVote(m, VoteRefusal.HasNoView);
             return;
+        }
+
         if (_views.IsRemoved(m.From, CommittedView))
         {
+            LogVote(m, VoteRefusal.NotMember);
             Send(m.From.Node, new NotMember(_settings.Id, Epoch, Id, m.From, CommittedView));
             return;
         }
@@ -197,6 +205,8 @@ internal sealed partial class PrimaryBackupReplica
             Send(m.From.Node, new Vote(_settings.Id, granted ? m.Epoch : Epoch, me, true, granted) { HeardOf = _heardOf });
             if (granted && _role is ReplicaRole.Candidate)
                 GiveWayTo(m);
+            if (!granted)
+                LogVote(m, WhyRefused(m, upToDate, hearsPrimary: satisfied));
             return;
         }
 
@@ -208,5 +218,45 @@ internal sealed partial class PrimaryBackupReplica
         }
 
         SendAfterSave(m.From.Node, new Vote(_settings.Id, Epoch, me, false, _records.Promise.VotedFor == m.From) { HeardOf = _heardOf });
+        if (_records.Promise.VotedFor != m.From)
+            LogVote(m, WhyRefused(m, upToDate, hearsPrimary: false));
     }
+
+    private VoteRefusal WhyRefused(RequestVote request, bool isUpToDate, bool hearsPrimary) => request switch
+    {
+        _ when _role is ReplicaRole.Primary => VoteRefusal.IsPrimary,
+        _ when hearsPrimary => VoteRefusal.HearsPrimary,
+        _ when !isUpToDate => VoteRefusal.ShorterLog,
+        { Pre: true } when request.Epoch <= Epoch => VoteRefusal.OldEpoch,
+        { Pre: false } when !_records.Promise.VotedFor.IsNone => VoteRefusal.HasVoted,
+        _ => VoteRefusal.LeaseRuns,
+    };
+
+    private void LogVote(RequestVote request, VoteRefusal? refusal)
+    {
+        var isNews = _electionLog.IsNews(request, refusal);
+        if (!isNews && !_logger.IsDebugEnabled)
+            return;
+        var vote = $"a {(request.Pre ? "pre-vote" : "vote")} for epoch {request.Epoch}";
+        var line = refusal is { } reason
+            ? $"{_environment.Node} refuses {request.From.Node} {vote}: {TextOf(reason, request)}"
+            : $"{_environment.Node} asks for {vote} with its log at {request.Last}";
+        if (isNews)
+            LogElection(line);
+        else
+            _logger.Debug("[{0}] {1}", _settings.Id, line);
+    }
+
+    private string TextOf(VoteRefusal refusal, RequestVote request) => refusal switch
+    {
+        VoteRefusal.LogIsClosed => "its log is closed for a change of the protocol",
+        VoteRefusal.HasNoView => "it has not joined the group",
+        VoteRefusal.NotMember => "the candidate is no member any more",
+        VoteRefusal.OldEpoch => $"it is in epoch {Epoch} already",
+        VoteRefusal.ShorterLog => $"the candidate's log ends at {request.Last}, and must reach {MustHave}",
+        VoteRefusal.IsPrimary => "it is the primary",
+        VoteRefusal.HearsPrimary => $"it still hears the primary {_primary.Present}",
+        VoteRefusal.HasVoted => $"it has voted for {_records.Promise.VotedFor.Node}",
+        _ => "the lease of the last primary may still run",
+    };
 }

@@ -110,6 +110,7 @@ internal sealed partial class PrimaryBackupReplica : Replica
             // An election.
             case (Backup or Learner or Candidate, ElectionTick): OnElectionTick(); break;
             case (_, RequestVote m) when MayElect: OnRequestVote(m); break;
+            case (_, RequestVote m): LogVote(m, VoteRefusal.LogIsClosed); break;
             case (Candidate, Vote m): OnVote(m); break;
             case (Backup or Learner or Candidate, TakeOver m): OnTakeOver(m); break;
 
@@ -144,7 +145,7 @@ internal sealed partial class PrimaryBackupReplica : Replica
             // These were meant for another role.
             case (_, AckDue): _upstream.Unschedule(); break;
             case (_, Pump or Append or Appended or Mismatch or StateOffer or FetchState or StateChunk or StateReceived): break;
-            case (_, ElectionTick or RequestVote or Vote or TakeOver or ProbeTick or Probed or RootChanged or PrimaryIsLate): break;
+            case (_, ElectionTick or Vote or TakeOver or ProbeTick or Probed or RootChanged or PrimaryIsLate): break;
             default: Unhandled(message); break;
         }
     }
@@ -170,6 +171,8 @@ internal sealed partial class PrimaryBackupReplica : Replica
             return m.Group == _settings.Id;      // a pre-vote asks about an epoch that no replica has begun, so it changes nothing
         if (m.Epoch < Epoch)
         {
+            if (m is RequestVote request)
+                LogVote(request, VoteRefusal.OldEpoch);
             if (m is Append or RequestVote or TakeOver)
                 Send(m.From.Node, new Stale(_settings.Id, Epoch, Id));
             return m is NotMember;

@@ -41,6 +41,7 @@ public sealed class ActorsBuilder
     public bool FailureStatuses { get; set; }
 
     /// <summary>The path of the health checks in the web server, unless the application maps it itself. Null for none.</summary>
+    /// <remarks>The probes <c>ready</c> and <c>live</c> are below it.</remarks>
     public string? HealthPath { get; set; }
 
     /// <summary>Serves the dashboard and the HTTP API at <c>Http:Port</c>, or 8081 in development. On after both calls.</summary>
@@ -64,10 +65,12 @@ public sealed class ActorsBuilder
 
     internal List<Action<AkkaConfigurationBuilder, IServiceProvider>> AkkaSteps { get; } = [];
 
-    /// <summary>The steps that need the node and its journal.</summary>
-    internal List<Action<AkkaConfigurationBuilder, IServiceProvider>> Features { get; } = [];
+    internal List<(DbDataSource Database, SqlImportOptions? Options)> Imports { get; } = [];
 
-    internal List<Action<AkkaConfigurationBuilder>> EffectHandlers { get; } = [];
+    /// <summary>Make the features that follow the node and its journal.</summary>
+    internal List<Func<IServiceProvider, NodeFeature>> Features { get; } = [];
+
+    internal List<Func<EffectFeature>> EffectHandlers { get; } = [];
 
     /// <summary>Spreads actors with <c>Cluster.Sharding</c>. The services then have <see cref="Entities{TEntity}"/>.</summary>
     /// <typeparam name="TEntity">Its constructor gets the id as a <see cref="string"/>, and all else from a scope of its own.</typeparam>
@@ -82,7 +85,7 @@ public sealed class ActorsBuilder
         if (Entities.ContainsValue(name) || !Entities.TryAdd(typeof(TEntity), name))
             throw new ConfigurationException($"the entity '{name}' appears twice: give each entity its own class and its own name");
         Shards[name] = shards;
-        Features.Add((akka, services) => EntityRegion.Add<TEntity>(akka, services, name, options ?? new ShardOptions(), shards));
+        Features.Add(services => new EntityFeature<TEntity>(services, name, options ?? new ShardOptions(), shards));
         return AddNamedTypes(typeof(TEntity).Assembly);
     }
 
@@ -95,7 +98,7 @@ public sealed class ActorsBuilder
     public ActorsBuilder AddProjection<TProjection>(string name, Source? source = null, ProjectionSettings? settings = null)
         where TProjection : class, IProjection
     {
-        Features.Add((akka, _) => akka.WithProjection<TProjection>(name, source ?? Source.All, settings));
+        Features.Add(_ => new ProjectionFeature<TProjection>(name, source ?? Source.All, settings));
         return AddNamedTypes(typeof(TProjection).Assembly);
     }
 
@@ -127,7 +130,7 @@ public sealed class ActorsBuilder
     /// <param name="settings">Null for the defaults.</param>
     public ActorsBuilder AddEffectHandler<THandler>(string name, EffectSettings? settings = null) where THandler : class
     {
-        EffectHandlers.Add(akka => akka.WithEffectHandler<THandler>(name, settings));
+        EffectHandlers.Add(() => new EffectFeature(typeof(THandler), name, settings));
         return this;
     }
 
@@ -135,11 +138,7 @@ public sealed class ActorsBuilder
     public ActorsBuilder ImportFromSql(DbDataSource database, SqlImportOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(database);
-        Features.Insert(0, (akka, services) =>      // other features look at the plugins that it changes
-        {
-            if (DesignTimeTools.Of(services) is null)
-                akka.WithSqlImport(database, options);
-        });
+        Imports.Insert(0, (database, options));
         return this;
     }
 

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Actors.Hosting;
+using Actors.Hosting.Configuration;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
@@ -70,7 +71,15 @@ public static class ActorsHosting
             FailureStatuses.AddTo(services);
         if (declared.HealthPath is { } path)
             HealthRoute.AddTo(services, path);
-        var plan = new AkkaCompletion.Plan((akka, provider) => new ApplicationPlan(declared, akka, provider).Complete(configuration));
-        return services.Replace(ServiceDescriptor.Singleton(plan));
+        return services.Replace(ServiceDescriptor.Singleton(new AkkaCompletion.Planner(Plan)));
+
+        NodePlan Plan(AkkaConfigurationBuilder akka, IServiceProvider provider)
+        {
+            // The application's calls may read the settings, as those of reliable links do. And the settings win over its HOCON.
+            var settings = configuration.GetActorsConfig() ?? Config.Empty;
+            akka.AddHocon(settings, HoconAddMode.Prepend);
+            declared.AkkaSteps.ForEach(step => step(akka, provider));
+            return ApplicationPlanner.Plan(declared, akka.AddHocon(settings, HoconAddMode.Prepend), provider);
+        }
     }
 }

@@ -73,7 +73,6 @@ public static class ReplicationApi
         ArgumentNullException.ThrowIfNull(builder);
         var options = new ReplicationApiOptions();
         configure?.Invoke(options);
-        var server = new ApiServer(port, host, options);
-        return builder.AddSetup(new HttpServerSetup(server.Build)).AddStartup((system, _) => server.StartAsync(system));
+        return builder.WithFeatures(new HttpApiFeature(port, host, options));
     }
 }

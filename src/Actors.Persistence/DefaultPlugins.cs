@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Actors.Hosting;
 using Akka.Actor;
-using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using Akka.Event;
@@ -10,7 +10,7 @@ namespace Actors.Persistence;
 
 /// <summary>Chooses the journal and the snapshot store of the actors that name none, and reports them at the start.</summary>
 /// <remarks>An application's HOCON often falls back on Akka's defaults. The plugins that those name are not its choice.</remarks>
-internal sealed class DefaultPlugins : Setup
+internal sealed class DefaultPlugins
 {
     private const string Journal = "akka.persistence.journal.plugin";
     private const string SnapshotStore = "akka.persistence.snapshot-store.plugin";
@@ -27,7 +27,7 @@ internal sealed class DefaultPlugins : Setup
     private readonly bool _hadDefaultJournal;
     private readonly bool _hadDefaultStore;
 
-    private DefaultPlugins(AkkaConfigurationBuilder builder)
+    public DefaultPlugins(AkkaConfigurationBuilder builder)
     {
         var config = builder.Configuration.GetOrElse(Config.Empty);
         _hadDefaultJournal = IsAkkaDefault(config, Journal);
@@ -47,18 +47,11 @@ internal sealed class DefaultPlugins : Setup
         }
     }
 
-    public static DefaultPlugins AddTo(AkkaConfigurationBuilder builder)
-    {
-        var plugins = builder.Setups.OfType<DefaultPlugins>().FirstOrDefault() ?? new DefaultPlugins(builder);
-        builder.AddSetup(plugins);
-        return plugins;
-    }
-
     /// <summary>The snapshot store may have been used with Akka's journal in memory, whose events are gone.</summary>
     public static bool MayHaveOrphanedSnapshots(ActorSystem system)
     {
         var config = system.Settings.Config;
-        if (system.Settings.Setup.Get<DefaultPlugins>() is not { HasValue: true, Value: var plugins })
+        if (NodePlan.Of(system).Find<JournalFeature>() is not { Plugins: var plugins })
             return false;
         var hasSwitchedJournal = plugins._hadDefaultJournal && ReferenceEquals(ElementOf(config, Journal), plugins._chosenJournal);
         return config.GetString(SnapshotStore) == LocalStore || (hasSwitchedJournal && !plugins.HasChosenStore(config));

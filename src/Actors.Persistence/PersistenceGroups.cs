@@ -3,18 +3,10 @@ using Actors.Membership;
 using Actors.Persistence.Import;
 using Actors.Replication;
 using Akka.Actor;
-using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
 
 namespace Actors.Persistence;
-
-/// <summary>The settings of the group that replicates a <typeparamref name="TMachine"/>, for the actor system that is about to start.</summary>
-/// <param name="with">Changes the settings that each group has at first.</param>
-internal sealed class GroupSetup<TMachine>(Func<GroupSettings, GroupSettings>? with) : Setup
-{
-    public Func<GroupSettings, GroupSettings> With { get; } = with ?? (settings => settings);
-}
 
 /// <summary>The replicated groups that hold the journal and the leases. A group starts when it is first needed.</summary>
 internal sealed class PersistenceGroups : IExtension
@@ -106,7 +98,7 @@ internal sealed class PersistenceGroups : IExtension
         var keepsFor = Settings.KeepsDeletedEventsFor(plugin);
         var groups = Settings.NamesOf(first).Select(name => GroupOf(name, first, keepsFor));
         var clients = groups.Select(group => new JournalClient(group, TimeProvider.System, patience));
-        var import = ImportPlans.Of(_system).FirstOrDefault(plan => plan.Options.Group == first);
+        var import = ImportFeature.PlansOf(_system).FirstOrDefault(plan => plan.Options.Group == first);
         return new JournalGroups([.. clients], Settings.NumberSettingOf(first), () => import?.ClosesJournal is true);
     }
 
@@ -175,10 +167,12 @@ internal sealed class PersistenceGroups : IExtension
 
     private IReplicatedGroup Start<TMachine>(string name, string call) where TMachine : IStateMachine, new()
     {
-        if (_system.Settings.Setup.Get<GroupSetup<TMachine>>() is not { HasValue: true } setup)
-            throw new ConfigurationException($"actor system '{_system.Name}' has no group '{name}': call {call}() in AddAkka(...)");
-        var machine = typeof(TMachine) == typeof(LeaseMachine) ? PersistenceMachines.Leases : PersistenceMachines.Journal;
-        return IHostedNode.Of(_system).AddGroup(new GroupId(name), machine, () => new TMachine(), setup.Value.With);
+        var plan = NodePlan.Of(_system);
+        var isLease = typeof(TMachine) == typeof(LeaseMachine);
+        var with = (isLease ? plan.Find<LeaseFeature>()?.Group : plan.Find<JournalFeature>()?.Group)
+            ?? throw new ConfigurationException($"actor system '{_system.Name}' has no group '{name}': call {call}() in AddAkka(...)");
+        var machine = isLease ? PersistenceMachines.Leases : PersistenceMachines.Journal;
+        return IHostedNode.Of(_system).AddGroup(new GroupId(name), machine, () => new TMachine(), with);
     }
 
     private sealed class Id : ExtensionIdProvider<PersistenceGroups>

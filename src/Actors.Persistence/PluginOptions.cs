@@ -37,7 +37,7 @@ public sealed class ReplicatedJournalOptions(bool isDefaultPlugin = true, string
     public string QueryPluginId => $"akka.persistence.query.journal.{Identifier}";
 
     /// <inheritdoc/>
-    protected override Config InternalDefaultConfig => PersistenceHosting.Defaults.GetConfig(JournalPlugins.Replicated.Journal);
+    protected override Config InternalDefaultConfig => JournalFeature.Defaults.GetConfig(JournalPlugins.Replicated.Journal);
 
     /// <inheritdoc/>
     protected override StringBuilder Build(StringBuilder sb)
@@ -65,7 +65,7 @@ public sealed class ReplicatedSnapshotOptions(bool isDefaultPlugin = true, strin
     public TimeSpan? Timeout { get; set; }
 
     /// <inheritdoc/>
-    protected override Config InternalDefaultConfig => PersistenceHosting.Defaults.GetConfig(JournalPlugins.Replicated.SnapshotStore);
+    protected override Config InternalDefaultConfig => JournalFeature.Defaults.GetConfig(JournalPlugins.Replicated.SnapshotStore);
 
     /// <inheritdoc/>
     protected override StringBuilder Build(StringBuilder sb) => base.Build(sb.SetTimeout(PluginId, Timeout));

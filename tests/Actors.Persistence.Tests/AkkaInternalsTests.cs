@@ -29,6 +29,8 @@ public sealed class AkkaInternalsTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly Assembly Remote = typeof(RemoteSettings).Assembly;
 
+    private static PortProbes NoProbes => new(NodePlatform.Machine, jobs: null!, matters: _ => false, onRefusal: () => { });
+
     [Fact]
     public void Akka_has_the_ticks_that_accelerate_a_failover() => Assert.True(GossipAccelerator.IsPossible);
 
@@ -81,7 +83,7 @@ public sealed class AkkaInternalsTests
         using ActorSystem first = Start($"{NoGossip}\n{Loopback()}"), second = Start($"{NoGossip}\n{Loopback()}");
         using var third = (ExtendedActorSystem)Start(Loopback());
         var (contact, other) = await JoinAsync(first, second);
-        var members = new AkkaMembers(third, journal: default, new PortProbes(jobs: null!, matters: _ => false, onRefusal: () => { }));
+        var members = new AkkaMembers(third, journal: default, NoProbes);
         members.Subscribe();
 
         AkkaCluster.Get(third).Join(contact.SelfAddress);
@@ -105,7 +107,7 @@ public sealed class AkkaInternalsTests
     public async Task A_member_sees_that_too_few_have_joined(string setting, bool waits)
     {
         using var system = (ExtendedActorSystem)Start($"{NoTransport.Hocon}\nakka.cluster.{setting}");
-        var members = new AkkaMembers(system, journal: default, new PortProbes(jobs: null!, matters: _ => false, onRefusal: () => { }));
+        var members = new AkkaMembers(system, journal: default, NoProbes);
         var joined = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         members.Published += _ =>
         {
@@ -200,7 +202,7 @@ public sealed class AkkaInternalsTests
     public void Each_checked_serializer_has_the_name_and_the_id_of_the_one_that_it_replaces()
     {
         using var system = Start(NoTransport.Hocon);
-        var ours = ReplicationHosting.NodeDefaults.GetConfig("akka.actor.serializers");
+        var ours = WholeNode.Defaults.GetConfig("akka.actor.serializers");
         var akkas = system.Settings.Config.GetConfig("akka.actor.serializers");
 
         foreach (var name in new[] { "json", "daemon-create", "proto", "akka-misc", "akka-system-msg" })

@@ -10,7 +10,7 @@ public sealed class ApprovedSettingsTests
     public void The_settings_of_the_journal_the_lease_and_fast_failover_and_their_defaults_are_the_approved_ones() =>
         Approved.Require(
             "PersistenceSettings",
-            Settings("akka", PersistenceHosting.Defaults.GetValue("akka")).Order(StringComparer.Ordinal),
+            Settings("akka", JournalFeature.Defaults.GetValue("akka")).Order(StringComparer.Ordinal),
             "A configuration that a release accepts must keep its meaning.");
 
     private static IEnumerable<string> Settings(string path, HoconValue value) => value.IsObject()

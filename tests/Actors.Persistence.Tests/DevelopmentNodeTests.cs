@@ -84,7 +84,7 @@ public sealed class DevelopmentNodeTests : IDisposable
     {
         using var host = (set is null ? new HostBuilder() : new HostBuilder().UseEnvironment(set)).Build();
 
-        var refusal = Record.Exception(() => DevelopmentNode.RequireDevelopment(host.Services, "become a node", variable));
+        var refusal = Record.Exception(() => DevelopmentFeature.RequireDevelopment(host.Services, "become a node", variable));
 
         Assert.Equal(why is null, refusal is null);
         Assert.Contains(why ?? "", refusal?.Message ?? "", StringComparison.Ordinal);

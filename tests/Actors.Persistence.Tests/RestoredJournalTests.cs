@@ -36,12 +36,12 @@ public sealed class RestoredJournalTests : JournalNode
         await StartAsync(settings: Tenant, data: "new");
         Assert.Equal((2, 3), (await HighestAsync(First), await HighestAsync(Second)));
         Assert.Empty(Sys.GetClusterAdmin().BackupStatus.AwaitedRestore);
-        Assert.Equal(HealthStatus.Healthy, RestoreHealth.Check(Sys).Status);
+        Assert.Equal(HealthStatus.Healthy, BackupFeature.Check(Sys).Status);
 
         RestoreFrom = Path.Combine(Folder, "other");
         await StartAsync(settings: Tenant, data: "new");
         Assert.Equal(2, await HighestAsync(First));
-        Assert.Equal(HealthStatus.Degraded, RestoreHealth.Check(Sys).Status);
+        Assert.Equal(HealthStatus.Degraded, BackupFeature.Check(Sys).Status);
     }
 
     [Fact, Gate]

@@ -1,7 +1,6 @@
 using System.Runtime.Serialization;
 using Actors.Hosting;
 using Akka.Actor;
-using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Serialization;
 
@@ -16,7 +15,8 @@ internal sealed class MessageCheck(ActorSystem system)
     /// <summary>About what Akka.Remote adds to a message, with the paths of its sender and its recipient.</summary>
     private const int EnvelopeBytes = 1_000;
 
-    public bool IsOnSingleNode { get; } = system.Settings.Setup.Get<OnSingleNode>().HasValue;
+    /// <summary>A single node sends nothing. So the check also writes each message, to find one that is lossy or too large.</summary>
+    public bool IsOnSingleNode { get; } = NodePlan.Of(system).Kind is NodeKind.Development or NodeKind.Test;
 
     private long? FrameBytes => field ??= system.Settings.Config.GetByteSize(FrameSize);
 
@@ -85,7 +85,4 @@ internal sealed class MessageCheck(ActorSystem system)
     private bool IsUnnamed(Type type) =>
         type is { IsAbstract: false, ContainsGenericParameters: false } && type != typeof(object)
         && system.Serialization.FindSerializerForType(type) is StoredOnlyJson;
-
-    /// <summary>A single node sends nothing. So the check also writes each message, to find one that is lossy or too large.</summary>
-    internal sealed class OnSingleNode : Setup;
 }

@@ -9,7 +9,6 @@ using Actors.Hosting;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Timing;
 using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.Extensions.Hosting;
@@ -41,7 +40,7 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
         _broadcast = replication.Settings.Nodes.ContainsKey(replication.Settings.Node) ? replication.Broadcast.Group(Group) : null;
         (_cluster, _authority) = (replication.Node, settings.Acme?.Connect());
         Node = new NetworkNode(settings, _cluster, replication.Replication.Group(Group), _links,
-            new NetworkTime(SystemClock.Instance, TimeProvider.System), loggers.CreateLogger("Actors.Edge"));
+            new NetworkTime(NodePlatform.Of(system).Clock, TimeProvider.System), loggers.CreateLogger("Actors.Edge"));
         _listeners = settings.Self is null ? null : new EdgeListeners(Node, replication, loggers);
     }
 

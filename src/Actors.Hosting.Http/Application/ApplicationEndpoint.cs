@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Hosting.Journals;
 using Actors.Hosting.Monitoring;
 using Akka.Actor;
 using Akka.Cluster;
@@ -31,7 +32,7 @@ internal sealed class ApplicationEndpoint(ActorSystem? system = null)
         var gone = members.FindAll(member => member.Status is MemberStatus.Down || !cluster!.FailureDetector.IsAvailable(member.Address));
 
         // With Actors.Persistence, a node that is no member is dead, unless it is connected and waits to join.
-        var hasOnlyMembers = members.Count > 0 && system.Settings.Setup.Get<MemberReporter>().HasValue;
+        var hasOnlyMembers = members.Count > 0 && IJournalFeature.Of(system) is not null;
         var nodes = host.Node.Nodes.Where(node => !hasOnlyMembers || !host.Peers.HasClosed(node)).Select(host.Peers.Find).OfType<Address>();
         var others = members.Select(member => member.Address).Union(nodes).Except(gone.Select(member => member.Address));
         var asked = others.Prepend(provider.DefaultAddress).Distinct()

@@ -34,7 +34,7 @@ internal sealed class Health(HealthCheckService checks)
         // The checks of the application are left out: this answer needs no login, and shows the reasons.
         var report = await checks.CheckHealthAsync(
             check => check.Tags.Contains("replication") && check.Tags.Contains(tag), context.RequestAborted);
-        var serves = report.Entries.Values.All(entry => entry.Status is HealthStatus.Healthy || entry.Data.ContainsKey(NewGroups.OnlyNew));
+        var serves = report.Entries.Values.All(NewGroups.Serves);
         var reasons = report.Entries.Values.Where(entry => entry.Status is not HealthStatus.Healthy)
             .Select(entry => entry.Description ?? entry.Exception?.Message);
         var result = serves && report.Entries.Count > 0

@@ -55,8 +55,8 @@ internal static class JournalEndpoints
         var system = request.Get<ActorSystem>();
         var query = new Query(request.Context, "events");
         long? confirmed = query.Has("events") ? query.Number("events", 0, long.MaxValue, 0) : null;
-        var discarder = system.Settings.Setup.Get<ImportDiscarder>().GetOrElse(null!);
-        var running = discarder?.Start(system, request.GroupName, confirmed) ?? throw new ProblemException(Problem.NoSuchGroup(
+        var journal = IJournalFeature.Of(system);
+        var running = journal?.DiscardImport(system, request.GroupName, confirmed) ?? throw new ProblemException(Problem.NoSuchGroup(
             $"this node has no journal '{request.GroupName}': ask a node of the application, or use 'actors group delete' on plain nodes"));
         await request.Context.AnswerAsync(await running);
     }
@@ -65,8 +65,8 @@ internal static class JournalEndpoints
     {
         var (context, system) = (request.Context, request.Get<ActorSystem>());
         _ = new Query(context);
-        var verifier = system.Settings.Setup.Get<ImportVerifier>();
-        var running = verifier.GetOrElse(null!)?.Start(system, request.GroupName, context.RequestAborted) ?? throw new ProblemException(
+        var journal = IJournalFeature.Of(system);
+        var running = journal?.VerifyImport(system, request.GroupName, context.RequestAborted) ?? throw new ProblemException(
             Problem.NoSuchGroup($"this node has no import into '{request.GroupName}': ask a node that calls ImportFromSql"));
         await context.AnswerAsync(await running);
     }
@@ -74,7 +74,7 @@ internal static class JournalEndpoints
     private static Task ListAsync(ApiRequest request)
     {
         _ = new Query(request.Context);
-        var journals = JournalViews.Of(request.Get<ActorSystem>());
+        var journals = IJournalFeature.ViewsOf(request.Get<ActorSystem>());
         return request.Context.AnswerAsync(
             new JournalList([.. journals.Select(view => new JournalEntry(view.Groups[0], view.Groups, view.Plugins))]));
     }
@@ -126,7 +126,7 @@ internal static class JournalEndpoints
 
     private static IJournalView ViewOf(ApiRequest request)
     {
-        var journals = JournalViews.Of(request.Get<ActorSystem>());
+        var journals = IJournalFeature.ViewsOf(request.Get<ActorSystem>());
         var known = journals.Count == 0
             ? "this node's application does not call WithReplicatedPersistence"
             : $"there are {string.Join(", ", journals.Select(view => view.Groups[0]))}";

@@ -173,7 +173,7 @@ internal static class ProjectionEndpoints
 
     /// <summary>Without the restored copies, which no projection reads.</summary>
     private static IEnumerable<IJournalView> JournalsOf(ApiRequest request) =>
-        JournalViews.Of(request.Get<ActorSystem>()).Where(journal => journal.Plugins.Count > 0);
+        IJournalFeature.ViewsOf(request.Get<ActorSystem>()).Where(journal => journal.Plugins.Count > 0);
 
     private static KeyNotFoundException NoProjections(string name) => new($"there is no projection '{name}': no node calls WithProjection");
 

@@ -32,9 +32,7 @@ internal sealed class MappedApi(IServiceProvider services, IOptions<ReplicationA
     public NodeInfo Describe()
     {
         var system = services.GetRequiredService<ActorSystem>();
-        var setup = system.Settings.Setup.Get<ReplicationSetup>();
-        // Without the setup, the extension says what is missing.
-        var settings = setup.HasValue ? setup.Value.Settings : ReplicationExtension.Of(system).Settings;
+        var settings = NodePlan.Of(system).Settings ?? ReplicationExtension.Of(system).Settings;        // which says what is missing
         return NodeInfo.Of(settings, $"http://{NodeInfo.HostOf(system)}", options.Value);
     }
 

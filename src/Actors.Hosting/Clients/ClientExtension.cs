@@ -4,9 +4,7 @@ using Actors.Hosting.Connections;
 using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Timing;
 using Actors.Wire;
-using Akka;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
@@ -17,11 +15,11 @@ namespace Actors.Hosting.Clients;
 /// <summary>Gives a <see cref="ClientNode"/> the sockets and the clock of a process.</summary>
 internal sealed class ClientExtension : IExtension, IHostedNode
 {
-    private readonly ClientSetup _setup;
+    private readonly ClientNodeSettings _setup;
 
     private ClientExtension(ExtendedActorSystem system)
     {
-        _setup = system.Settings.Setup.Get<ClientSetup>().Value;
+        _setup = NodePlan.Of(system).Find<ClientFeature>()!.Settings;
         if (_setup.Seeds.Count == 0 && system.Provider is not IClusterActorRefProvider)
             throw new ConfigurationException("actors.seeds is missing: a client node without Akka.Cluster needs such as [\"n1:4051\"]");
         if (_setup.Tls is not null)
@@ -33,7 +31,7 @@ internal sealed class ClientExtension : IExtension, IHostedNode
         {
             Nodes = [],
             Peers = peers,
-            Clock = SystemClock.Instance,
+            Clock = NodePlatform.Of(system).Clock,
             Time = SystemEnd.Of(system).Time,
             Ended = SystemEnd.Of(system).Ended,
             Random = Random.Shared,
@@ -54,7 +52,7 @@ internal sealed class ClientExtension : IExtension, IHostedNode
         foreach (var keyspace in _setup.Keyspaces)
             Node.Replication.Keyspace(keyspace);
         ProcessReports.Serve(system);
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "replication-jobs", StopAsync);
+        NodeLifecycle.Of(system).OnStop(NodeStage.Replication, "replication-jobs", Client.StopAsync);
         system.WhenTerminated.ContinueWith(_ => Array.ForEach([Node.Jobs, connections], jobs => jobs.Stop()), TaskScheduler.Default);
     }
 
@@ -80,12 +78,6 @@ internal sealed class ClientExtension : IExtension, IHostedNode
             return tls;
         return _setup.Insecure || !Listening.HasTls(system.Settings.Config) ? null : throw new ConfigurationException(
             "actors.tls.folder is missing: a client node cannot use the TLS of Akka.Remote without a DotNettySslSetup with a validator");
-    }
-
-    private async Task<Done> StopAsync()
-    {
-        await Client.StopAsync().ConfigureAwait(false);
-        return Done.Instance;
     }
 
     private sealed class Id : ExtensionIdProvider<ClientExtension>

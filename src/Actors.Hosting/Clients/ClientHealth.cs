@@ -1,5 +1,4 @@
 using Actors.Clustering;
-using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -19,7 +18,7 @@ internal static class ClientHealth
         var client = ClientExtension.Of(system).Client;
         if (client.View is { Up: [] } view)
             return HealthCheckResult.Unhealthy(view.Trouble);
-        if (MemberReadiness.WhyShutOut(system) is { } why)
+        if (NodePlan.WhyShutOut(system) is { } why)
             return HealthCheckResult.Unhealthy(why);
         var replication = client.Node.Replication;
         var checks = replication.Keyspaces.Select(name => OfKeyspaceAsync(client, (LateKeyspace)replication.Keyspace(name)))

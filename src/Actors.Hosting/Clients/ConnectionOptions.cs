@@ -16,7 +16,7 @@ public sealed record ConnectionOptions
     /// <summary>The time-outs and the window of requests.</summary>
     public ClientSettings Client { get; init; } = new();
 
-    internal ClientSetup SetupFor(string seeds)
+    internal ClientNodeSettings SetupFor(string seeds)
     {
         var addresses = seeds.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (addresses is [])

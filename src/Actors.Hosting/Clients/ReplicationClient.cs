@@ -3,7 +3,6 @@ using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Timing;
 using Actors.Wire;
 using Akka.Actor;
 using Akka.Event;
@@ -92,7 +91,7 @@ public static class ReplicationClient
             {
                 Nodes = [.. addresses.Keys],
                 Peers = new RemotePeers((ExtendedActorSystem)system, addresses),
-                Clock = SystemClock.Instance,
+                Clock = NodePlatform.Of(system).Clock,
                 Time = SystemEnd.Of(system).Time,
                 Ended = SystemEnd.Of(system).Ended,
                 Random = Random.Shared,

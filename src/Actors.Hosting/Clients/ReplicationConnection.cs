@@ -44,10 +44,10 @@ public sealed class ReplicationConnection : IAsyncDisposable, IDisposable
     /// <inheritdoc cref="DisposeAsync"/>
     public void Dispose() => Task.Run(CloseAsync).Wait();
 
-    internal static async Task<ReplicationConnection> OpenAsync(ClientSetup client, CancellationToken cancellation)
+    internal static async Task<ReplicationConnection> OpenAsync(ClientNodeSettings client, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        var setup = BootstrapSetup.Create().WithConfig(Settings).And(client);
+        var setup = BootstrapSetup.Create().WithConfig(Settings).And(NodePlan.Empty.With(new ClientFeature(client)));
         var system = ActorSystem.Create("client", client.Tls is { } tls ? setup.And(tls.ToSetup()) : setup);
         try
         {

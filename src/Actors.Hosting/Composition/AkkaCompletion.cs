@@ -1,6 +1,4 @@
-using System.Reflection;
 using Akka.Actor;
-using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -13,25 +11,25 @@ namespace Actors.Hosting;
 /// <remarks>The builder has no hook for that. So this is a service, and all that read the builder depend on it.</remarks>
 internal sealed class AkkaCompletion : IHostedService
 {
-    private static readonly FieldInfo? Starters =
-        typeof(AkkaConfigurationBuilder).GetField("_actorStarters", BindingFlags.NonPublic | BindingFlags.Instance);
-
     /// <summary>The services run it once.</summary>
-    public AkkaCompletion(IServiceProvider services, Plan plan)
+    public AkkaCompletion(IServiceProvider services, Planner planner)
     {
         _ = services.GetRequiredService<SetupCloser>();     // it releases the data folder if the plan fails
         var akka = services.GetService<AkkaConfigurationBuilder>()
             ?? throw new ConfigurationException("the services have no actor system: call AddAkka, or AddActors for a new application");
-        plan.Complete(akka.AddSetup(new Completed()), services);
-        StartFirst(akka, () => akka.WithActors((system, _) => RequireCompleted(system)));
+        var plan = planner(akka, services);
+        PlanHosting.StartFirst(akka, () => akka.WithActors((system, _) => RequireCompleted(system, akka)).WithPlan(plan));
     }
 
-    /// <summary>Adds the service, before or after <c>AddAkka</c>. The caller adds a <see cref="Plan"/>.</summary>
+    /// <summary>Extends the plan that the builder has from the application's own calls.</summary>
+    public delegate NodePlan Planner(AkkaConfigurationBuilder akka, IServiceProvider services);
+
+    /// <summary>Adds the service, before or after <c>AddAkka</c>. The caller adds a <see cref="Planner"/>.</summary>
     public static void AddTo(IServiceCollection services)
     {
         if (services.Any(service => service.ServiceType == typeof(AkkaCompletion)))
             return;
-        services.AddReplication().AddSingleton<AkkaCompletion>();
+        services.AddNodeServices().AddSingleton<AkkaCompletion>();
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService, AkkaCompletion>(all => all.GetRequiredService<AkkaCompletion>()));
         services.AddOptions<HealthCheckServiceOptions>().Configure<AkkaCompletion>((_, _) => { });
         var system = services.LastOrDefault(service => service.ServiceType == typeof(ActorSystem));
@@ -44,28 +42,13 @@ internal sealed class AkkaCompletion : IHostedService
         });
     }
 
-    /// <summary>The actors that <paramref name="add"/> adds start before all others, because those may wait for the node.</summary>
-    public static void StartFirst(AkkaConfigurationBuilder akka, Action add)
-    {
-        var starters = Starters?.GetValue(akka) as List<ActorStarter> ?? [];
-        List<ActorStarter> earlier = [.. starters];
-        starters.Clear();
-        add();
-        starters.AddRange(earlier);
-    }
-
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private static void RequireCompleted(ActorSystem system)
+    private static void RequireCompleted(ActorSystem system, AkkaConfigurationBuilder akka)
     {
-        if (!system.Settings.Setup.Get<Completed>().HasValue)
+        if (NodePlan.Of(system) != NodePlan.Of(akka))
             throw new ConfigurationException("the actor system was created before the host's start: call AddReplication after AddAkka");
     }
-
-    /// <summary>What the builder gets.</summary>
-    internal sealed record Plan(Action<AkkaConfigurationBuilder, IServiceProvider> Complete);
-
-    private sealed class Completed : Setup;
 }

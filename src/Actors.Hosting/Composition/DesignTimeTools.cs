@@ -19,7 +19,7 @@ internal static class DesignTimeTools
     private static bool IsEntityFramework => Type.GetType(EntityFramework)?.GetProperty("IsDesignTime")?.GetValue(null) is true;
 
     public static InMemoryNode NodeFor(string tool) =>
-        new(new NodeStore(new InMemoryStore(), Incarnation.Draw(Random.Shared)), NoTransport.ClassName) { Tool = tool };
+        new(new NodeStore(new InMemoryStore(), Incarnation.Draw(Random.Shared))) { Tool = tool };
 
     /// <summary>The tool that has built a host; usually null. Nothing may then reach a database or the outside world.</summary>
     public static string? Of(IServiceProvider services) => services.GetService<InMemoryNode>()?.Tool;

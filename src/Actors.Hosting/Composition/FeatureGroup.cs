@@ -1,7 +1,5 @@
 using Actors.Replication;
 using Akka.Actor;
-using Akka.Actor.Setup;
-using Akka.Hosting;
 
 namespace Actors.Hosting;
 
@@ -10,17 +8,5 @@ namespace Actors.Hosting;
 internal sealed record FeatureGroup(
     string Name, Type Machine, Func<ActorSystem, object> Create, Func<ActorSystem, IReplicatedGroup> Connect)
 {
-    public static List<FeatureGroup> AllOf(ActorSystem system) => system.Settings.Setup.Get<Added>().GetOrElse(new Added()).Groups;
-
-    public void AddTo(AkkaConfigurationBuilder builder)
-    {
-        if (builder.Setups.OfType<Added>().FirstOrDefault() is not { } added)
-            builder.AddSetup(added = new Added());
-        added.Groups.Add(this);
-    }
-
-    private sealed class Added : Setup
-    {
-        public List<FeatureGroup> Groups { get; } = [];
-    }
+    public static List<FeatureGroup> AllOf(ActorSystem system) => [.. NodePlan.Of(system).Features.SelectMany(each => each.InjectedGroups)];
 }

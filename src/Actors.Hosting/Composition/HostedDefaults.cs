@@ -1,3 +1,4 @@
+using Actors.Hosting.Clients;
 using Actors.Hosting.Connections;
 using Akka.Configuration;
 using Akka.Event;
@@ -16,6 +17,13 @@ internal static class HostedDefaults
         .AddHocon(ActorsConfig.Default, HoconAddMode.Append)
         .AddHocon(DirectConnections.Serializer, HoconAddMode.Append)        // peers send to a restarted node as soon as its port is open
         .AddHocon(NoShutdownHook, HoconAddMode.Append);
+
+    public static AkkaConfigurationBuilder WithTransport(this AkkaConfigurationBuilder builder, NodeIdentity? tls)
+    {
+        if (tls is not null)
+            builder.AddHocon(tls.ToConfig(), HoconAddMode.Prepend).AddSetup(tls.ToSetup());
+        return builder.AddHocon(SharedTransport.Around(builder.Configuration.GetOrElse(Config.Empty)), HoconAddMode.Prepend);
+    }
 
     /// <summary>For a call that gives the application an Akka cluster. Several of Akka's own actors in it fail that check.</summary>
     public static AkkaConfigurationBuilder WithoutCreatorCheck(this AkkaConfigurationBuilder builder)

@@ -1,17 +1,14 @@
+using Actors.Hosting.Clients;
 using Actors.Hosting.Joining;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Configuration;
 using Akka.Hosting;
-using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Hosting;
 
-/// <summary>What a process is in its cluster.</summary>
-internal enum NodeKind { Node, Client, Development, Test }
-
-/// <summary>Adds the kind of node that the settings ask for. The builder has all of the application's own calls already.</summary>
+/// <summary>Plans the kind of node that the settings ask for. It only reads the builder, which has the application's calls.</summary>
 /// <param name="configure">Adds the groups, which are the same for each kind.</param>
 internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider services, Action<ReplicationOptions> configure)
 {
@@ -22,90 +19,77 @@ internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider
     private static readonly string[] SignsOfCluster = ["node", "nodes", "seeds", "initial-nodes", "address"];
     private static readonly string[] Declarations = ["groups", "keyspaces", "broadcast"];
 
-    /// <summary>True when the actor system will be a member of an Akka cluster.</summary>
+    /// <summary>True when the actor system is a member of an Akka cluster by the application's own calls.</summary>
     public bool HasCluster => HasRemoting && (NodeRole.HasClustering(akka) || ProviderInHocon("cluster"));
 
-    private Config Config => akka.Configuration.GetOrElse(Config.Empty);
+    private Config Config => akka.Hocon();
 
     private bool HasRemoting => akka.ActorRefProvider.HasValue
         ? akka.ActorRefProvider.Value is not ProviderSelection.Local
         : ProviderInHocon("cluster") || ProviderInHocon("remote");
 
-    private bool HasNode => akka.Setups.Any(setup => setup is ReplicationSetup or Clients.ClientSetup);
-
     /// <param name="development">The defaults of a development node.</param>
     /// <exception cref="ConfigurationException">A setting is missing or not valid.</exception>
-    public NodeKind Add(Config development)
+    public NodePlan AddTo(NodePlan plan, Config development)
     {
         if (services.GetService<InMemoryNode>() is { } test)
-            return AddTestNode(test);
-        if (HasNode)
+            return WithTestNode(plan, test);
+        if (plan.Kind is not null)
             throw new ConfigurationException("the node is added twice: remove WithDevelopmentNode, WithReplicatedNode or WithReplication");
+        plan = plan.On(services.GetService<NodePlatform>() ?? plan.Platform);
         if (!SignsOfCluster.Any(name => Config.HasPath($"actors.{name}")))
         {
-            DevelopmentNode.RequireDevelopment(services, Advice);
-            if (HasCluster)
-                akka.AddHocon(AkkasDowning, HoconAddMode.Append);       // other members may join, and die
-            AddSingleNode(Config.WithFallback(development));
-            return NodeKind.Development;
+            DevelopmentFeature.RequireDevelopment(services, Advice);
+            if (HasCluster)     // other members may join, and die
+                plan = plan.With(new AkkaSettings(builder => builder.AddHocon(AkkasDowning, HoconAddMode.Append)));
+            return plan.With(SingleNode(Config.WithFallback(development)));
         }
 
         if (HasCluster)
-            akka.WithClustering();      // after it, a node adds its role
+            plan = plan.With(Clustering());
         var options = ReplicationOptions.ReadUnchecked(Config, stateMachines: null);
         options.NeedsGroup = false;     // the journal follows
         configure(options);
-        return options.IsClientNode ? AddClient(options) : AddNode(options);
+        return options.IsClientNode ? plan.With(Client(options)) : plan.With(Node(options).WithParts());
     }
 
-    private NodeKind AddNode(ReplicationOptions options)
+    // After it, a node adds its role.
+    private static AkkaSettings Clustering() => new(builder => builder.WithClustering());
+
+    private DiskNodeFeature Node(ReplicationOptions options)
     {
         var isListed = options.Nodes.Count > 0 && !options.Nodes.Values.Contains(ReplicationOptions.FromCluster);
-        if (options.Address.Length == 0 && !isListed && HasRemoting)
-            akka.WithReplication(options);
-        else
-            akka.WithAddressedNode(options, formsCluster: !ClusterJoin.HasBootstrap(Config));
-        return NodeKind.Node;
+        return options.Address.Length == 0 && !isListed && HasRemoting
+            ? new DiskNodeFeature(options.Validated())
+            : AddressedNodeFeature.OfApplication(options, formsCluster: !ClusterJoin.HasBootstrap(Config));
     }
 
-    // Replication needs no address on a client node. With one, the client node is a member of an Akka cluster.
-    private NodeKind AddClient(ReplicationOptions options)
+    private ClientFeature Client(ReplicationOptions options)
     {
-        if (options.Address.Length > 0)
-        {
-            var address = options.AddressOf("actors.address", options.Address);
-            options.Address = "";
-            var mapped = Listening.MappedDefaults(Config, address);
-            _ = mapped is null ? akka.WithRemoting(address.Host, address.Port) : akka.AddHocon(mapped, HoconAddMode.Append);
-            akka.AddHocon(ClusterJoin.Defaults, HoconAddMode.Append).WithoutCreatorCheck().WithClustering();
-            if (Config.GetStringList("akka.cluster.seed-nodes", []).Count == 0 && !ClusterJoin.HasBootstrap(Config))
-                akka.WithActors((system, _) => ClientJoin.Start(system));
-        }
-
-        akka.WithReplication(options);
-        return NodeKind.Client;
+        NodeAddress? address = options.Address.Length > 0 ? options.AddressOf("actors.address", options.Address) : null;
+        options.Address = "";
+        var hasOwnWay = Config.GetStringList("akka.cluster.seed-nodes", []).Count > 0 || ClusterJoin.HasBootstrap(Config);
+        return new ClientFeature(options.ValidatedClient()) { Address = address, JoinsNodes = address is not null && !hasOwnWay };
     }
 
     // A test takes no other settings, so that it never gets the backups or the certificates of production.
-    private NodeKind AddTestNode(InMemoryNode test)
+    private NodePlan WithTestNode(NodePlan plan, InMemoryNode test)
     {
-        if (HasNode && !akka.Setups.OfType<ReplicationSetup>().Any(node => node.IsAlone))
+        if (plan.Kind is NodeKind.Node or NodeKind.Client)
             throw new ConfigurationException("AddTestNode replaces no WithReplicatedNode or WithReplication: leave that call out in tests");
-        akka.AddHocon(test.Hocon, HoconAddMode.Prepend);
         var declared = Declarations.Where(name => Config.HasPath($"actors.{name}"))
-            .Select(name => Config.GetValue($"actors.{name}").AtKey(name).Root.AtKey("actors"));
-        if (!HasNode)
-            AddSingleNode(declared.Aggregate(Config.Empty, (all, block) => all.WithFallback(block)));
-        return NodeKind.Test;
+            .Select(name => Config.GetValue($"actors.{name}").AtKey(name).Root.AtKey("actors"))
+            .Aggregate(Config.Empty, (all, block) => all.WithFallback(block));
+        return plan.On(test.Platform).With(test).With(plan.Kind is null ? SingleNode(declared) : []);
     }
 
     // The setting is a word, or the name of a class that contains it.
     private bool ProviderInHocon(string word) =>
         Config.GetString("akka.actor.provider", "").Contains(word, StringComparison.OrdinalIgnoreCase);
 
-    private void AddSingleNode(Config settings)
+    private IEnumerable<NodeFeature> SingleNode(Config settings)
     {
-        var options = ReplicationOptions.ReadUnchecked(settings.WithFallback(DevelopmentNode.Names), stateMachines: null);
-        akka.WithClustering().WithDevelopmentNode(options, configure, Advice);
+        var options = ReplicationOptions.ReadUnchecked(settings.WithFallback(DevelopmentFeature.Names), stateMachines: null);
+        return [Clustering(), .. DevelopmentFeature.Of(options, configure, Advice).WithParts()];
     }
 }

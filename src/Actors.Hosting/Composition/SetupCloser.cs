@@ -13,7 +13,7 @@ internal sealed class SetupCloser(AkkaConfigurationBuilder? akka = null) : IHost
 
     public void Dispose()
     {
-        foreach (var setup in akka?.Setups.OfType<ReplicationSetup>() ?? [])
-            setup.Release();
+        foreach (var node in akka is null ? [] : NodePlan.Of(akka).Features.OfType<DiskNodeFeature>())
+            node.Resources.Release();
     }
 }

@@ -12,14 +12,9 @@ internal static class StoreStatePhase
         }
         """;
 
-    private const string Name = "replication-store-state";
+    public const string Name = "replication-store-state";
 
     /// <summary>False when the application has ordered the last phases itself.</summary>
-    public static bool TryAddTask(ActorSystem system, Func<Task<Akka.Done>> task)
-    {
-        if (!system.Settings.Config.GetStringList("akka.coordinated-shutdown.phases.actor-system-terminate.depends-on").Contains(Name))
-            return false;
-        CoordinatedShutdown.Get(system).AddTask(Name, Name, task);
-        return true;
-    }
+    public static bool Runs(ActorSystem system) =>
+        system.Settings.Config.GetStringList("akka.coordinated-shutdown.phases.actor-system-terminate.depends-on").Contains(Name);
 }

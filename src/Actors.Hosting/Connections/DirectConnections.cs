@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Actors.Hosting.Configuration;
-using Actors.Timing;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -38,12 +37,14 @@ internal sealed class DirectConnections : IExtension
         _log = Logging.GetLogger(system, this);
         var config = system.Settings.Config.GetConfig(Tcp);
         MaxMessageBytes = (int)(config.GetByteSize("maximum-frame-size") ?? 128_000);
-        var node = system.Settings.Setup.Get<ReplicationSetup>() is { HasValue: true } setup ? setup.Value.Settings : null;
+        var node = NodePlan.Of(system).Settings;
+        var platform = NodePlatform.Of(system);
+        Backoff = new QuarantineBackoff(platform.Clock);
         _settings = node?.Direct ?? DirectBlock.Read(system.Settings.Config).Validated();
         Senders = new Senders(system, node?.Faults);
         var isSecured = config.GetBoolean("enable-ssl");
         _tls = isSecured ? ConnectionTls.Of(system, _log) : null;
-        AreAllowed = _settings.Enabled && (!isSecured || _tls is not null);
+        AreAllowed = platform.HasSockets && _settings.Enabled && (!isSecured || _tls is not null);
         if (AreAllowed)
             Listen(config);
         // Akka creates its serializers again when an extension such as Akka.Persistence adds defaults. It then knows only those in the configuration.
@@ -71,7 +72,7 @@ internal sealed class DirectConnections : IExtension
 
     public IActorRef Keeper { get; }
 
-    public QuarantineBackoff Backoff { get; } = new(SystemClock.Instance);
+    public QuarantineBackoff Backoff { get; }
 
     /// <summary>Called when a process refuses direct connections, with the reason, and with null when that has ended.</summary>
     public Action<Address, string?> Refused { get; set; } = (_, _) => { };

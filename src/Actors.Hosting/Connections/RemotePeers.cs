@@ -21,6 +21,7 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
 
     private static readonly TimeSpan FailureLifetime = TimeSpan.FromSeconds(2);
 
+    private readonly IClock _clock;
     private readonly IActorRefProvider _provider;
     private readonly DirectConnections _connections;
     private readonly ClientConnections _clientNodes;
@@ -41,6 +42,7 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
     /// <param name="delayTo">How long messages to a node are held back; null for not at all.</param>
     public RemotePeers(ExtendedActorSystem system, IReadOnlyDictionary<NodeId, NodeAddress> nodes, Func<NodeId, TimeSpan>? delayTo = null)
     {
+        _clock = NodePlatform.Of(system).Clock;
         _delayTo = delayTo;
         _provider = system.Provider;
         _connections = DirectConnections.Of(system);
@@ -93,7 +95,7 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
     {
         foreach (var old in _failedAt.Keys.Where(each => !HasFailedLately(each)))
             _failedAt.TryRemove(old, out _);
-        _failedAt[address] = SystemClock.Instance.Elapsed;
+        _failedAt[address] = _clock.Elapsed;
     }
 
     /// <inheritdoc cref="QuarantineBackoff.IsPaused"/>
@@ -211,7 +213,7 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
     }
 
     private bool HasFailedLately(Address address) =>
-        IsPaused(address) || (_failedAt.TryGetValue(address, out var at) && SystemClock.Instance.Elapsed - at < FailureLifetime);
+        IsPaused(address) || (_failedAt.TryGetValue(address, out var at) && _clock.Elapsed - at < FailureLifetime);
 
     private IActorRef OfNode(NodeId node, ConcurrentDictionary<NodeId, Target> known, string actor)
     {

@@ -11,7 +11,7 @@ using Akka.Event;
 namespace Actors.Hosting;
 
 /// <summary>Starts the <see cref="Catalog"/> of a node, and offers it to the application.</summary>
-internal sealed class GroupCatalog : IGroupCatalog
+internal sealed class GroupCatalog : IGroupCatalog, IExtension
 {
     private static readonly IReadOnlyDictionary<string, string> NoSettings = ImmutableDictionary<string, string>.Empty;
 
@@ -22,7 +22,8 @@ internal sealed class GroupCatalog : IGroupCatalog
     public GroupCatalog(DiskNode node, NodeSettings settings, ActorSystem system)
     {
         _node = node;
-        _reader = new(settings) { Features = FeatureGroup.AllOf(system), JournalMachines = JournalViews.MachinesOf(system) };
+        var journals = NodePlan.Of(system).Features.OfType<IJournalFeature>().Select(journal => journal.Machine).Take(1);
+        _reader = new(settings) { Features = FeatureGroup.AllOf(system), JournalMachines = [.. journals] };
         _catalog = node.Root is null ? null : node.StartCatalog(_reader, Logging.GetLogger(system, typeof(GroupCatalog)));
         _catalog?.Released.StartIfNeeded(_reader.ReleasedGroup, isExpected: settings.IsWholeNode);
     }

@@ -27,6 +27,9 @@ internal sealed class NewGroups
     public static HealthCheckResult Degraded(string? line) =>
         HealthCheckResult.Degraded(line, data: new Dictionary<string, object> { [OnlyNew] = true });
 
+    /// <summary>True when a check of replication lets its probe succeed.</summary>
+    public static bool Serves(HealthReportEntry entry) => entry.Status is HealthStatus.Healthy || entry.Data.ContainsKey(OnlyNew);
+
     /// <summary>Null for a group that has begun, and for one that does not need the root.</summary>
     public HealthCheckResult? OfGroup(LocalRoot? root, GroupSettings? group, IReadOnlyList<ReplicaStatus> answers)
     {

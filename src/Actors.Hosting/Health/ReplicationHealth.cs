@@ -1,5 +1,4 @@
 using Actors.Clustering;
-using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Sharding;
@@ -21,7 +20,7 @@ internal static class ReplicationHealth
             return HealthCheckResult.Unhealthy(OutOfMemory.Line);
         var extension = ReplicationExtension.Of(system);
         var (replication, root) = (extension.Replication, extension.Node.Root?.Local);
-        if ((root?.Refusal ?? extension.Probes.WhyNotRestored ?? MemberReadiness.WhyShutOut(system)) is { } refusal)
+        if ((root?.Refusal ?? extension.Probes.WhyNotRestored ?? NodePlan.WhyShutOut(system)) is { } refusal)
             return HealthCheckResult.Unhealthy(refusal);
         var copies = RestoredCopy.UnfinishedIn(root?.Copy);
         var statuses = (await replication.StatusAsync(Limit).ConfigureAwait(false)).ToLookup(status => status.Group);

@@ -1,5 +1,4 @@
 using Actors.Hosting.Clients;
-using Actors.Hosting.Monitoring;
 using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -27,7 +26,7 @@ public static class ReplicationProbes
     {
         if (IHostedNode.Of(system) is not ReplicationExtension node)
             return await ClientHealth.Ready(system).ConfigureAwait(false);
-        var fault = OutOfMemory.HasHappened ? OutOfMemory.Line : MemberReadiness.WhyShutOut(system);
+        var fault = OutOfMemory.HasHappened ? OutOfMemory.Line : NodePlan.WhyShutOut(system);
         return ResultOf(fault is not null ? [fault] : await node.Probes.WhyNotServingAsync().ConfigureAwait(false));
     }
 

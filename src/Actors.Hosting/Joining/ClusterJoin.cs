@@ -21,6 +21,7 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
     private readonly NodeId _self;
     private readonly SortedDictionary<NodeId, IActorRef> _others = [];
     private readonly Cluster _cluster = Cluster.Get(Context.System);
+    private readonly IClock _clock = NodePlatform.Of(Context.System).Clock;
     private readonly RemotePeers _peers;
     private readonly ReplicationExtension _replication;
     private readonly Action _restart;
@@ -73,7 +74,7 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
             case Tick: OnTick(); break;
             case JoinMessage when _founding is null: break;
             case JoinQuestion m when _peers.Find(m.From) is { } asker:
-                At(asker).Tell(_founding!.Answer(m, Membership(), SystemClock.Instance.Elapsed), ActorRefs.NoSender);
+                At(asker).Tell(_founding!.Answer(m, Membership(), _clock.Elapsed), ActorRefs.NoSender);
                 break;
             case JoinAnswer m: OnAnswer(m); break;
             default: Unhandled(message); break;
@@ -94,7 +95,7 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
         {
             var isNew = _replication.IsNew && !settings.Joining.IsOpen;
             _founding =
-                new ClusterFounding(_self, _voters = voters, isNew, SystemClock.Instance.Elapsed, _cluster.Settings.SeedNodeTimeout);
+                new ClusterFounding(_self, _voters = voters, isNew, _clock.Elapsed, _cluster.Settings.SeedNodeTimeout);
         }
 
         var before = _others.Values.Select(other => other.Path.Address).ToList();
@@ -131,7 +132,7 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
         DownFormerNodes();
         if (_founding is null)
             return;
-        var question = _founding.Ask(Membership(), SystemClock.Instance.Elapsed);
+        var question = _founding.Ask(Membership(), _clock.Elapsed);
         var state = _cluster.State;
         var together = state.Members.Except(state.Unreachable).Select(member => _peers.NodeAt(member.Address)).ToHashSet();
         foreach (var (node, other) in _others)
@@ -151,7 +152,7 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
 
     private void Act()
     {
-        switch (_founding!.Next(Membership(), SystemClock.Instance.Elapsed))
+        switch (_founding!.Next(Membership(), _clock.Elapsed))
         {
             case JoinStep.Found:
                 _log.Info("{0} founds the Akka cluster", _self);

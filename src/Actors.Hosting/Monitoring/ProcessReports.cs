@@ -1,17 +1,8 @@
 using System.Diagnostics;
-using Actors.Hosting.Clients;
+using Actors.Hosting.Journals;
 using Akka.Actor;
-using Akka.Actor.Setup;
 
 namespace Actors.Hosting.Monitoring;
-
-/// <summary>Lets Actors.Persistence add its part to the report of a process.</summary>
-internal sealed class MemberReporter(Func<ActorSystem, Task<MemberReport?>> report, Func<ActorSystem, SqlReport> sql) : Setup
-{
-    public SqlReport SqlOf(ActorSystem system) => sql(system);
-
-    public Task<MemberReport?> ReportAsync(ActorSystem system) => report(system);
-}
 
 /// <summary>Makes the report of this process, and gets those of others by Akka.Remote. Nothing is measured until somebody asks.</summary>
 internal static class ProcessReports
@@ -26,11 +17,11 @@ internal static class ProcessReports
 
     public static async Task<ProcessReport> OwnAsync(ActorSystem system)
     {
-        var reporter = system.Settings.Setup.Get<MemberReporter>();
-        var member = reporter.HasValue ? await reporter.Value.ReportAsync(system).ConfigureAwait(false) : null;
-        return new ProcessReport(Usage(), IsClient: system.Settings.Setup.Get<ClientSetup>().HasValue, member)
+        var journal = IJournalFeature.Of(system);
+        var member = journal is null ? null : await journal.ReportMemberAsync(system).ConfigureAwait(false);
+        return new ProcessReport(Usage(), IsClient: NodePlan.Of(system).Kind is NodeKind.Client, member)
         {
-            Sql = reporter.HasValue ? reporter.Value.SqlOf(system) : null,
+            Sql = journal?.ReportSql(system),
         };
     }
 

@@ -22,7 +22,7 @@ internal interface IHostedNode
     bool IsNew => false;
 
     static IHostedNode Of(ActorSystem system) =>
-        system.Settings.Setup.Get<ClientSetup>().HasValue ? ClientExtension.Of(system) : ReplicationExtension.Of(system);
+        NodePlan.Of(system).Kind is NodeKind.Client ? ClientExtension.Of(system) : ReplicationExtension.Of(system);
 
     /// <summary>The node with a disk that has an address, or none.</summary>
     NodeId NodeAt(Address address);

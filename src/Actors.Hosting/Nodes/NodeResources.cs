@@ -2,7 +2,6 @@ using Actors.Hosting.Platform;
 using Actors.Membership;
 using Actors.Storage;
 using Akka.Actor;
-using Akka.Actor.Setup;
 using Akka.Configuration;
 
 namespace Actors.Hosting;
@@ -20,53 +19,44 @@ internal sealed record NodeStore(IStore Store, Incarnation Incarnation)
     }
 }
 
-/// <summary>The settings, port and store that <c>WithReplication</c> passes to the actor system that is about to start.</summary>
-/// <param name="storeFor">Gives the store to the system that has started.</param>
-internal sealed class ReplicationSetup(NodeSettings settings, Func<ActorSystem, NodeStore> storeFor) : Setup
+/// <summary>Keeps a node's port and store until its actor system has started.</summary>
+internal sealed class NodeResources(NodeSettings settings)
 {
-    private IStore? _unclaimed;
+    private HeldPort? _port;
+    private NodeStore? _unclaimed;
 
-    public NodeSettings Settings => settings;
+    public NodeStore Claimed { get => field ?? throw new InvalidOperationException("the stage Store has not run"); private set; }
 
-    /// <summary>Released when Akka.Remote listens on the port. Null when Akka.Remote listens on another address than the settings name.</summary>
-    public HeldPort? Port { get; private init; }
-
-    /// <summary>True for a development node. Its store is chosen only after the system has started.</summary>
-    public bool IsAlone { get; private init; } = true;
-
-    /// <summary>Takes the port and then the data folder. The port comes first, so that a second process of this node does not touch the data folder.</summary>
+    /// <summary>Takes the port and then the data folder, so that a second process of this node does not touch that folder.</summary>
     /// <exception cref="ConfigurationException">The port is in use.</exception>
-    /// <exception cref="DataFolderException">The data folder is in use, or is another node's.</exception>
-    /// <exception cref="StoreFailedException">The data folder is damaged.</exception>
-    public static ReplicationSetup Take(NodeSettings settings, Config config)
+    /// <inheritdoc cref="NodeStore.Open" path="/exception"/>
+    public void Take(NodePlatform platform, bool holdsPort)
     {
-        var port = Listening.BindsOwnAddress(settings, config) ? Listening.Hold(settings) : null;
+        _port = holdsPort ? Listening.Hold(settings) : null;
         try
         {
-            var opened = NodeStore.Open(settings);
-            return new ReplicationSetup(settings, _ => opened) { Port = port, IsAlone = false, _unclaimed = opened.Store };
+            _unclaimed = platform.OpenStore(settings);
         }
         catch
         {
-            port?.Dispose();
+            Release();
             throw;
         }
     }
 
     /// <summary>Hands the port and the store to <paramref name="system"/>, which closes them at its end.</summary>
-    public NodeStore Claim(ExtendedActorSystem system)
+    public void Claim(ExtendedActorSystem system)
     {
-        Port?.Dispose();
-        var claimed = storeFor(system);
-        StoreCloser.Start(system, claimed.Store);
+        _port?.Dispose();
+        Claimed = _unclaimed ?? NodePlatform.Of(system).OpenStore(settings);
+        StoreCloser.Start(system, Claimed.Store);
         _unclaimed = null;
-        return claimed;
     }
 
     /// <summary>Releases the port and the data folder, unless a system has claimed them.</summary>
     public void Release()
     {
-        Port?.Dispose();
-        Interlocked.Exchange(ref _unclaimed, null)?.Dispose();
+        _port?.Dispose();
+        Interlocked.Exchange(ref _unclaimed, null)?.Store.Dispose();
     }
 }

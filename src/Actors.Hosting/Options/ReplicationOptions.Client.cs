@@ -13,7 +13,7 @@ public sealed partial class ReplicationOptions
     public bool IsClientNode => IsOpen && string.IsNullOrEmpty(Node) && string.IsNullOrEmpty(DataDirectory);
 
     /// <exception cref="ConfigurationException">One line that names the setting.</exception>
-    internal ClientSetup ValidatedClient(bool takesAnyCluster = false)
+    internal ClientNodeSettings ValidatedClient(bool takesAnyCluster = false)
     {
         if (!takesAnyCluster)
             RequireClusterName();
@@ -23,7 +23,7 @@ public sealed partial class ReplicationOptions
             throw new ConfigurationException($"actors.{useless} needs actors.node and actors.data-directory: remove it for a client node");
         try
         {
-            return new ClientSetup
+            return new ClientNodeSettings
             {
                 Cluster = Cluster,
                 Id = ClusterId.Length == 0 ? null : ParsedId(),

@@ -280,34 +280,7 @@ public sealed partial class ReplicationOptions
             throw new ConfigurationException($"actors.nodes: {string.Join(" and ", twice.Select(n => n.Key))} have the same address {twice.Key}");
         RequireKnown("actors.node", Node);
         var own = OwnAddress(nodes);
-        if (string.IsNullOrWhiteSpace(DataDirectory))
-            throw new ConfigurationException("actors.data-directory is missing: the folder of this node's log and state, such as data/n1");
-        var isSecured = tls is not null && (tls.Token.Length > 0 || File.Exists(HttpAccess.TokensIn(TlsFolder)));
-        if (Http is { } http)
-            Listening.RequireAllowed("actors.http", http.ToString(), http.Host, Insecure || isSecured);
-        if (Nodes.ContainsKey(Node) && own != NodeAddress.FromCluster)
-            tls?.RequireHost($"actors.nodes.{Node}", own.Host);
-        if (nodes.FirstOrDefault(n => n.Value == Http) is { Key.IsNone: false } taken)
-            throw new ConfigurationException($"actors.http = {Http} is the address of {taken.Key} in actors.nodes: HTTP needs a port of its own");
-        if (_groups.FirstOrDefault(g => g.Name.StartsWith(ReservedGroups.Prefix, StringComparison.Ordinal)) is { Name: { } reserved })
-            throw new ConfigurationException($"actors.groups: '{reserved}' is reserved: choose a name that does not begin with '{ReservedGroups.Prefix}'");
-        if (_broadcastGroups.GroupBy(g => g.Name).FirstOrDefault(same => same.Count() > 1) is { } broadcast)
-            throw new ConfigurationException($"actors.broadcast: {broadcast.Key} appears twice");
-        if (_groups.GroupBy(g => g.Name).FirstOrDefault(same => same.Count() > 1) is { } group)
-            throw new ConfigurationException($"actors.groups: {group.Key} appears twice");
-        foreach (var node in Zones.Keys)
-            RequireKnown("actors.regions: node", node);
-        if (RegionDelay < TimeSpan.Zero)
-            throw new ConfigurationException("actors.region-delay must be 0 or more");
-        if (RegionDelay > TimeSpan.Zero && Zones.Count == 0)
-            throw new ConfigurationException("actors.region-delay is the delay between regions: name them in actors.regions");
-        if (ReplaceAfter <= TimeSpan.Zero)
-            throw new ConfigurationException("actors.balance.replace-after must be above 0");
-        if (DiskReserve is not 0 and < Volume.LeastReserve)
-            throw new ConfigurationException($"actors.disk-reserve = {DiskReserve} bytes is too little: it must be at least 32 MiB");
-        if (CallTimeout < WatchdogTick.Interval)
-            throw new ConfigurationException("actors.call-timeout must be at least 1 s");
-        RequireMemory();
+        RequireValues(nodes, own, tls);
         if (NeedsGroup && !IsOpen && _groups.Count + _broadcastGroups.Count + _keyspaces.Count == 0)
             throw new ConfigurationException("actors.groups is missing: it names at least one group, such as default { }");
         var groups = Groups(DefaultMembers);
@@ -328,6 +301,41 @@ public sealed partial class ReplicationOptions
             Note = Notes.Count > 0 ? string.Join("; ", Notes) : null,
         };
         return WithCluster(settings with { Address = own });
+    }
+
+    /// <summary>Checks the settings that do not depend on each other.</summary>
+    private void RequireValues(SortedDictionary<NodeId, NodeAddress> nodes, NodeAddress own, NodeIdentity? tls)
+    {
+        var mistakes = new Mistakes();
+        if (string.IsNullOrWhiteSpace(DataDirectory))
+            mistakes.Add("actors.data-directory is missing: the folder of this node's log and state, such as data/n1");
+        var isSecured = tls is not null && (tls.Token.Length > 0 || File.Exists(HttpAccess.TokensIn(TlsFolder)));
+        if (Http is { } http)
+            mistakes.Check(() => Listening.RequireAllowed("actors.http", http.ToString(), http.Host, Insecure || isSecured));
+        if (Nodes.ContainsKey(Node) && own != NodeAddress.FromCluster)
+            mistakes.Check(() => tls?.RequireHost($"actors.nodes.{Node}", own.Host));
+        if (nodes.FirstOrDefault(n => n.Value == Http) is { Key.IsNone: false } taken)
+            mistakes.Add($"actors.http = {Http} is the address of {taken.Key} in actors.nodes: HTTP needs a port of its own");
+        if (_groups.FirstOrDefault(g => g.Name.StartsWith(ReservedGroups.Prefix, StringComparison.Ordinal)) is { Name: { } reserved })
+            mistakes.Add($"actors.groups: '{reserved}' is reserved: choose a name that does not begin with '{ReservedGroups.Prefix}'");
+        if (_broadcastGroups.GroupBy(g => g.Name).FirstOrDefault(same => same.Count() > 1) is { } broadcast)
+            mistakes.Add($"actors.broadcast: {broadcast.Key} appears twice");
+        if (_groups.GroupBy(g => g.Name).FirstOrDefault(same => same.Count() > 1) is { } group)
+            mistakes.Add($"actors.groups: {group.Key} appears twice");
+        foreach (var node in Zones.Keys)
+            mistakes.Check(() => RequireKnown("actors.regions: node", node));
+        if (RegionDelay < TimeSpan.Zero)
+            mistakes.Add("actors.region-delay must be 0 or more");
+        if (RegionDelay > TimeSpan.Zero && Zones.Count == 0)
+            mistakes.Add("actors.region-delay is the delay between regions: name them in actors.regions");
+        if (ReplaceAfter <= TimeSpan.Zero)
+            mistakes.Add("actors.balance.replace-after must be above 0");
+        if (DiskReserve is not 0 and < Volume.LeastReserve)
+            mistakes.Add($"actors.disk-reserve = {DiskReserve} bytes is too little: it must be at least 32 MiB");
+        if (CallTimeout < WatchdogTick.Interval)
+            mistakes.Add("actors.call-timeout must be at least 1 s");
+        mistakes.Check(RequireMemory);
+        mistakes.ThrowIfAny();
     }
 
     /// <summary>The added groups, and the directory's group if one of them needs it or its members are set.</summary>

@@ -6,12 +6,13 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Actors.Persistence.Failover;
 
 /// <summary>Says why entities or singletons pause, which members have trouble, or why a failover would be slow.</summary>
-internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers members, JoinGuard joinGuard, ILoggingAdapter log)
+internal sealed class FailoverHealth(
+    LeaseRenewer renewer, Gates gates, IMembers members, JoinGuard joinGuard, IClock clock, ILoggingAdapter log)
 {
     /// <summary>A start or a failover takes less, and needs no warning.</summary>
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(10);
 
-    private TimeSpan _wellAt = SystemClock.Instance.Elapsed;
+    private TimeSpan _wellAt = clock.Elapsed;
     private string? _warned;
 
     /// <summary>True while this process gets no lease, although other members do. Requests should go to those.</summary>
@@ -22,7 +23,7 @@ internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers
         ? renewer.Peers(JoinPolicy.DeadAfter, onlyHeard: true).Find(run => !members.All.ContainsKey(run))
         : null;
 
-    private bool IsAnswered => renewer.HasAnswer && SystemClock.Instance.Elapsed - renewer.Times.AnsweredAt <= renewer.Times.Lease;
+    private bool IsAnswered => renewer.HasAnswer && clock.Elapsed - renewer.Times.AnsweredAt <= renewer.Times.Lease;
 
     public HealthCheckResult Check(long evictions)
     {
@@ -40,7 +41,7 @@ internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers
     /// <param name="isFirstStart">True while a new node waits for its cluster, which has a line of its own in the log.</param>
     public void LogChanges(bool isFirstStart)
     {
-        var (trouble, now) = (Trouble(), SystemClock.Instance.Elapsed);
+        var (trouble, now) = (Trouble(), clock.Elapsed);
         if (isFirstStart)
         {
             _wellAt = now;

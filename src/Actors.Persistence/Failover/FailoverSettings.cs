@@ -15,7 +15,7 @@ internal static class FailoverSettings
     private const string Timeout = "akka.cluster.fast-failover.timeout";
     private const string Provider = "akka.cluster.downing-provider-class";
     private const string Identification = "akka.cluster.singleton-proxy.singleton-identification-interval";
-    private const string Order =
+    public const string Order =
         "call WithFastFailover() after the clustering, WithReplicatedPersistence() and your own HOCON, or set FastFailover in its place";
 
     private static readonly (string Key, Type Akkas, Type Gated)[] Mailboxes =
@@ -25,18 +25,21 @@ internal static class FailoverSettings
         ("akka.actor.mailbox.unbounded-deque-based.mailbox-type", typeof(UnboundedDequeBasedMailbox), typeof(GatedDequeMailbox)),
     ];
 
-    public static void AddTo(AkkaConfigurationBuilder builder)
+    /// <exception cref="ConfigurationException">The application has its own default mailbox.</exception>
+    public static void RequireAkkasMailboxes(Config config)
     {
-        if (!NodeRole.HasClustering(builder) || !builder.HasJournalGroups())
-            throw new ConfigurationException(Order);
-        var config = builder.Configuration.Value;
-        foreach (var (key, akkas, gated) in Mailboxes)
+        foreach (var (key, akkas, _) in Mailboxes)
         {
             if (config.GetString(key) is { } own && own.Split(',')[0].Trim() != akkas.FullName)
                 throw new ConfigurationException($"{key} = {own} is refused: WithFastFailover() needs Akka's default here");
-            Set(key, NameOf(gated));
         }
+    }
 
+    public static void AddTo(AkkaConfigurationBuilder builder)
+    {
+        var config = builder.Hocon();
+        foreach (var (key, _, gated) in Mailboxes)
+            Set(key, NameOf(gated));
         Set(RosterDowning.ResolverKey, config.HasPath(Provider) ? config.GetString(Provider) : NameOf(typeof(SplitBrainResolverProvider)));
         Set(Provider, NameOf(typeof(RosterDowning)));
         if (config.GetString(Identification, "1s") == "1s")     // this timer runs only while a proxy looks for its singleton

@@ -7,9 +7,7 @@ using Actors.Persistence.Monitoring;
 using Actors.Replication;
 using Actors.Timing;
 using Actors.Wire;
-using Akka;
 using Akka.Actor;
-using Akka.Actor.Setup;
 using Akka.Cluster;
 using Akka.Event;
 using Akka.Remote;
@@ -38,7 +36,8 @@ internal sealed class FastFailover : IExtension
     private readonly Evictions _evictions;
     private readonly EvictionTracker _tracker;
     private readonly FailoverHealth _health;
-    private readonly PoolProbe _pool = new();
+    private readonly IClock _clock;
+    private readonly PoolProbe _pool;
     private readonly AutoResetEvent _wake = new(false);
     private HashSet<string> _strangers = [];
     private volatile bool _isQuarantined;       // since the last answer
@@ -50,19 +49,22 @@ internal sealed class FastFailover : IExtension
         var (node, gates) = (IHostedNode.Of(system).Node, system.Settings.Setup.Get<Gates>().Value);
         (_system, _cluster, _log) = (system, Cluster.Get(system), Logging.GetLogger(system, typeof(FastFailover)));
         _node = node;
+        var platform = NodePlatform.Of(system);
+        _clock = platform.Clock;
+        _pool = new PoolProbe(_clock);
         var journal = PersistenceGroups.Of(system).DefaultJournal;
-        _probes = new PortProbes(node.Jobs, Matters, () => _wake.Set());
+        _probes = new PortProbes(platform, node.Jobs, Matters, () => _wake.Set());
         _members = new AkkaMembers(system, journal, _probes);
-        _renewer = new LeaseRenewer(_members, gates, SystemClock.Instance, timeout);
+        _renewer = new LeaseRenewer(_members, gates, _clock, timeout);
         _reader = node.SeparateClientOf(journal, "roster", _renewer.Times.Client);
         _writer = node.SeparateClientOf(journal, "motions", _renewer.Times.Client);
         _accelerator = new GossipAccelerator(system, node.Jobs);
         _evictions = new Evictions(system, _members, _accelerator);
         _tracker = new EvictionTracker(system, _members, gates, _log);
-        Monitor = new FailoverMonitor(_renewer, _members, gates, _tracker.History, SystemClock.Instance, () => Health.Description);
-        var joinPolicy = new JoinPolicy(_renewer, _members, SystemClock.Instance, IHostedNode.Of(system).IsNew);
+        Monitor = new FailoverMonitor(_renewer, _members, gates, _tracker.History, _clock, () => Health.Description);
+        var joinPolicy = new JoinPolicy(_renewer, _members, _clock, IHostedNode.Of(system).IsNew);
         var joinGuard = new JoinGuard(system, joinPolicy, _members, limit => node.ClientOf(journal).StatusAsync(limit));
-        _health = new FailoverHealth(_renewer, gates, _members, joinGuard, _log);
+        _health = new FailoverHealth(_renewer, gates, _members, joinGuard, _clock, _log);
         if (!GossipAccelerator.IsPossible || !HeldJoins.IsPossible || !FailoverPlugin.CanRepeat)
             _log.Warning("failovers take some seconds longer with {0}: update Actors.Persistence", VersionNames.OfAkka);
 
@@ -70,8 +72,9 @@ internal sealed class FastFailover : IExtension
         _members.Published += OnPublished;
         _members.Subscribe();
         node.Jobs.Start("join the Akka cluster", joinGuard.RunAsync);
-        ProcessorWaits.Watch();
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterExitingDone, "resign", ResignAsync);
+        if (platform.HasRealTime)
+            ProcessorWaits.Watch();
+        NodeLifecycle.Of(system).OnStop(NodeStage.Persistence, "resign", ResignAsync);
         new Thread(Run) { IsBackground = true, Name = "fast failover" }.Start();
     }
 
@@ -84,7 +87,7 @@ internal sealed class FastFailover : IExtension
 
     private bool IsStopping => CoordinatedShutdown.Get(_system).ShutdownReason is not null;
 
-    private TimeSpan Outage => SystemClock.Instance.Elapsed - _renewer.Times.AnsweredAt;
+    private TimeSpan Outage => _clock.Elapsed - _renewer.Times.AnsweredAt;
 
     private bool IsCutOff => Outage > _renewer.Times.CalmTimeout;
 
@@ -209,17 +212,13 @@ internal sealed class FastFailover : IExtension
         _ = CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);      // it hands nothing over now
     }
 
-    private async Task<Done> ResignAsync()
+    private async Task ResignAsync()
     {
         _hasResigned = true;
         var resignation = _renewer.End();
         if (!IsCutOff && _renewer.Roster is { } roster && roster.VerdictOn(_members.Self) is null)
             await _writer.SubmitAsync(resignation.ToCommand(), StopLimit).ConfigureAwait(false);
-        return Done.Instance;
     }
-
-    /// <summary>Tells the start of the journal that the application has made the call.</summary>
-    internal sealed class Wanted : Setup;
 
     private sealed class Id : ExtensionIdProvider<FastFailover>
     {

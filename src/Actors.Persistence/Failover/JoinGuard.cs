@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
+using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Replication;
-using Actors.Timing;
 using Akka.Actor;
 using Akka.Cluster;
 
@@ -35,7 +35,7 @@ internal sealed class JoinGuard(
     /// <summary>True when the wait is longer than a usual start needs.</summary>
     public bool IsStuck { get; private set; }
 
-    private static TimeSpan Now => SystemClock.Instance.Elapsed;
+    private TimeSpan Now => NodePlatform.Of(system).Clock.Elapsed;
 
     public async Task RunAsync(CancellationToken stop)
     {

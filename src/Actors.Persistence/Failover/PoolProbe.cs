@@ -3,7 +3,7 @@ using Actors.Timing;
 namespace Actors.Persistence.Failover;
 
 /// <summary>Finds out whether the thread pool still takes new work. Only one thread may ask.</summary>
-internal sealed class PoolProbe : IThreadPoolWorkItem
+internal sealed class PoolProbe(IClock clock) : IThreadPoolWorkItem
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -15,9 +15,9 @@ internal sealed class PoolProbe : IThreadPoolWorkItem
     {
         if (_isQueued)
             return true;
-        if (SystemClock.Instance.Elapsed - _queuedAt >= Interval)
+        if (clock.Elapsed - _queuedAt >= Interval)
         {
-            (_queuedAt, _isQueued) = (SystemClock.Instance.Elapsed, true);
+            (_queuedAt, _isQueued) = (clock.Elapsed, true);
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         }
 

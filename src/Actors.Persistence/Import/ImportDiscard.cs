@@ -13,7 +13,7 @@ internal static class ImportDiscard
     public static string CommandFor(string group) =>
         group == PluginSettings.FirstGroup ? "'actors journal discard-import'" : $"'actors journal discard-import --journal {group}'";
 
-    /// <inheritdoc cref="ImportDiscarder.Start"/>
+    /// <inheritdoc cref="IJournalFeature.DiscardImport"/>
     public static Task<DiscardedImport>? Start(ActorSystem system, string group, long? confirmed) =>
         PersistenceGroups.Of(system).FindJournal(group) is { } journal ? RunAsync(system, new ImportTarget(journal), confirmed) : null;
 

@@ -1,6 +1,4 @@
 using System.Data.Common;
-using Akka.Actor;
-using Akka.Actor.Setup;
 using Akka.Configuration;
 
 namespace Actors.Persistence.Import;
@@ -69,35 +67,5 @@ internal sealed class ImportPlan
         SqlDatabase DatabaseOf(string id, DbDataSource source) => new(source, config, id, isOfPlugin: Options.Switch, timeouts);
 
         Config SettingsOf(string id, string defaults) => config.GetConfig(id).SafeWithFallback(config.GetConfig(defaults));
-    }
-}
-
-/// <summary>The imports of the actor system that is about to start.</summary>
-internal sealed class ImportPlans : Setup
-{
-    private readonly List<ImportPlan> _plans = [];
-
-    public static IReadOnlyList<ImportPlan> Of(ActorSystem system) =>
-        system.Settings.Setup.Get<ImportPlans>() is { HasValue: true } setup ? setup.Value._plans : [];
-
-    /// <summary>
-    /// The plugin to take event adapters from. After the switch, a journal without its own takes those of the SQL plugin.
-    /// </summary>
-    public static string OwnerOfAdapters(ActorSystem system, string plugin)
-    {
-        var config = system.Settings.Config;
-        var hasAdapters = config.GetConfig($"{plugin}.event-adapter-bindings") is { IsEmpty: false } own && own.AsEnumerable().Any();
-        if (hasAdapters || Of(system).Count == 0)
-            return plugin;
-        var group = new PluginSettings(config).GroupOf(plugin);
-        return Of(system).FirstOrDefault(plan => plan.Options.Switch && plan.Options.Group == group)?.Options.Source.Journal ?? plugin;
-    }
-
-    /// <exception cref="ConfigurationException">Another import has the same group.</exception>
-    public void Add(ImportPlan plan)
-    {
-        if (_plans.Exists(other => other.Options.Group == plan.Options.Group))
-            throw new ConfigurationException($"two imports from SQL fill the group '{plan.Options.Group}': give one of them another Group");
-        _plans.Add(plan);
     }
 }

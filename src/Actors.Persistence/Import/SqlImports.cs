@@ -42,7 +42,7 @@ internal sealed class SqlImports(ActorSystem system) : IExtension
     /// <summary>Call it for each journal that this process starts.</summary>
     public void Watch(JournalClient journal, Jobs jobs)
     {
-        if (ImportPlans.Of(system).Any(plan => plan.Options.Group == journal.Group.Id.Value))
+        if (ImportFeature.PlansOf(system).Any(plan => plan.Options.Group == journal.Group.Id.Value))
             return;
         var import = new UnfinishedImport(new ImportTarget(journal));
         _unplanned.Enqueue(import);
@@ -50,13 +50,7 @@ internal sealed class SqlImports(ActorSystem system) : IExtension
     }
 
     /// <exception cref="ConfigurationException">The settings do not allow an import.</exception>
-    public void Start()
-    {
-        foreach (var plan in ImportPlans.Of(system))
-            Start(plan);
-    }
-
-    private void Start(ImportPlan plan)
+    public void Start(ImportPlan plan)
     {
         var (options, node) = (plan.Options, PersistenceGroups.Of(system));
         if (options.Switch && _journals.Contains(options.Source.Journal))
@@ -64,7 +58,7 @@ internal sealed class SqlImports(ActorSystem system) : IExtension
         var groups = node.JournalOf(options.Group, PluginSettings.DefaultJournal);
         if (groups.Count > 1)
             throw new ConfigurationException($"the journal '{options.Group}' has {groups.Count} groups: {SqlImport.NeedsEmptyGroup}");
-        var imported = ImportPlans.Of(system).Select(each => each.Options.Source.Journal);
+        var imported = ImportFeature.PlansOf(system).Select(each => each.Options.Source.Journal);
         var import = _imports[options.Group] = new SqlImport(system, plan, groups, otherJournals: [.. _journals.Except(imported)]);
         import.Start(node.Jobs);
         ImportMeter.Observe(import, node.Jobs.Stopping);

@@ -1,3 +1,4 @@
+using Actors.Hosting;
 using Actors.Replication.Operations;
 using Actors.Timing;
 using Akka.Actor;
@@ -32,7 +33,7 @@ public sealed class ReplicatedLease : Akka.Coordination.Lease
             settings.OwnerName,
             new UInt128((ulong)Random.Shared.NextInt64(), (ulong)Random.Shared.NextInt64()),
             new LeaseTimes(times.HeartbeatTimeout, times.HeartbeatInterval, times.OperationTimeout, settings.LeaseConfig.GetDouble("max-clock-drift")),
-            new BootTime(),
+            new BootTime(NodePlatform.Of(system).Clock),
             PersistenceGroups.Of(system).Jobs));
     }
 
@@ -64,11 +65,11 @@ public sealed class ReplicatedLease : Akka.Coordination.Lease
     }
 
     /// <summary>A clock that runs while the machine is suspended.</summary>
-    private sealed class BootTime : TimeProvider
+    private sealed class BootTime(IClock clock) : TimeProvider
     {
         public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-        public override long GetTimestamp() => SystemClock.Instance.Elapsed.Ticks;
+        public override long GetTimestamp() => clock.Elapsed.Ticks;
     }
 }
 

@@ -1,6 +1,5 @@
 using System.Data.Common;
 using Actors.Hosting;
-using Actors.Hosting.Journals;
 using Actors.Persistence.Import;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -23,27 +22,9 @@ public static class SqlImportHosting
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(database);
-        if (!builder.HasJournalGroups())
+        var plan = NodePlan.Of(builder);
+        if (!plan.Has<JournalFeature>())
             throw new ConfigurationException("the import from SQL has no journal: call WithReplicatedPersistence() before it");
-        var config = builder.Configuration.GetOrElse(Config.Empty);
-        var plan = new ImportPlan(database, options ?? new SqlImportOptions(), config);
-        var plans = builder.Setups.OfType<ImportPlans>().FirstOrDefault() ?? Begin(builder);
-        plans.Add(plan);
-        if (plan.Options.Switch)
-            builder.AddHocon(SqlPlugins.Redirection(config, plan), HoconAddMode.Prepend);
-        return builder;
-    }
-
-    private static ImportPlans Begin(AkkaConfigurationBuilder builder)
-    {
-        var plans = new ImportPlans();
-        builder
-            .AddSetup(plans)
-            .AddSetup(new ImportVerifier((system, group, stop) => SqlImports.Of(system).Find(group)?.VerifyAsync(stop)))
-            .WithHealthCheck("import", (system, _, _) => Task.FromResult(SqlImports.Of(system).CheckHealth()), tags: ["replication"]);
-
-        // An earlier callback of the application may start a persistent actor, and wait for it.
-        AkkaCompletion.StartFirst(builder, () => builder.WithActors((system, _) => SqlImports.Of(system).Start()));
-        return plans;
+        return builder.WithFeatures(new ImportFeature(database, options, plan, builder.Hocon()));
     }
 }

@@ -1,9 +1,6 @@
 using Actors.Hosting;
 using Actors.Hosting.Monitoring;
-using Actors.Timing;
-using Akka;
 using Akka.Actor;
-using Akka.Actor.Setup;
 using Akka.Cluster;
 using Akka.Event;
 using Microsoft.Extensions.Hosting;
@@ -12,7 +9,7 @@ namespace Actors.Persistence.Members;
 
 /// <summary>Carries the <see cref="ShardCountPolicy"/> out: it holds the regions, and then resumes them or ends the process.</summary>
 /// <param name="shards">The numbers of shards, by the names of the regions.</param>
-internal sealed class ShardCountGuard(IReadOnlyDictionary<string, int> shards, IHostApplicationLifetime? host) : Setup
+internal sealed class ShardCountGuard(IReadOnlyDictionary<string, int> shards, IHostApplicationLifetime? host)
 {
     private static readonly TimeSpan HeldInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan AdmittedInterval = TimeSpan.FromSeconds(1);
@@ -33,8 +30,7 @@ internal sealed class ShardCountGuard(IReadOnlyDictionary<string, int> shards, I
     public string? Refusal => _refusal;
 
     /// <summary>Null in a program without entities.</summary>
-    public static ShardCountGuard? Find(ActorSystem system) =>
-        system.Settings.Setup.Get<ShardCountGuard>() is { HasValue: true, Value: var guard } ? guard : null;
+    public static ShardCountGuard? Find(ActorSystem system) => NodePlan.Of(system).Find<MemberFeature>()?.Guard;
 
     /// <summary>Call it before the regions start.</summary>
     public void Hold(ActorSystem system)
@@ -45,10 +41,10 @@ internal sealed class ShardCountGuard(IReadOnlyDictionary<string, int> shards, I
         _holds.AddRange(_entities.Select(entity => regions.Hold(entity.Name)));
 
         // A held region would not answer the request to hand its shards over.
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "stop-held-regions", () =>
+        NodeLifecycle.Of(system).OnStop(NodeStage.Application, "stop-held-regions", () =>
         {
             _holds.ForEach(hold => hold.StopIfHeld());
-            return Task.FromResult(Done.Instance);
+            return Task.CompletedTask;
         });
     }
 
@@ -64,7 +60,7 @@ internal sealed class ShardCountGuard(IReadOnlyDictionary<string, int> shards, I
         var (cluster, programs) = (Cluster.Get(system), MemberPrograms.Of(system));
         while (cluster.SelfMember.Status is MemberStatus.Removed)
             await Task.Delay(HeldInterval, stop).ConfigureAwait(false);
-        var joinedAt = SystemClock.Instance.Elapsed;
+        var joinedAt = NodePlatform.Of(system).Clock.Elapsed;
         while (cluster.SelfMember.Status is var status and (MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up))
         {
             var (own, peers) = (programs.Own, programs.Peers());
@@ -76,7 +72,7 @@ internal sealed class ShardCountGuard(IReadOnlyDictionary<string, int> shards, I
 
             if (!IsAdmitted)
             {
-                var waited = SystemClock.Instance.Elapsed - joinedAt;
+                var waited = NodePlatform.Of(system).Clock.Elapsed - joinedAt;
                 _obstacle = ShardCountPolicy.Obstacle(own, peers, isUp: status is not MemberStatus.Joining, waited);
                 if (IsAdmitted)
                     _holds.ForEach(hold => hold.Resume());

@@ -1,7 +1,6 @@
 using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Failover;
-using Actors.Timing;
 using Akka.Actor;
 using Akka.Event;
 
@@ -20,7 +19,7 @@ internal sealed class EvictionTracker(ActorSystem system, IMembers members, Gate
     private readonly Dictionary<string, string> _names = [];
     private (Roster? Roster, object? Members) _seen;
 
-    public EvictionHistory History { get; } = new(SystemClock.Instance, TimeProvider.System);
+    public EvictionHistory History { get; } = new(NodePlatform.Of(system).Clock, TimeProvider.System);
 
     /// <summary>Call it after each answer of the roster, on one thread.</summary>
     public void Observe(Roster roster, Func<string, EvictionCause?> causeOf)
@@ -51,10 +50,10 @@ internal sealed class EvictionTracker(ActorSystem system, IMembers members, Gate
 
     private async Task FollowAsync(string run, CancellationToken stop)
     {
-        var start = SystemClock.Instance.Elapsed;
+        var start = NodePlatform.Of(system).Clock.Elapsed;
         while (!await CanShardsStartAsync(run).ConfigureAwait(false))
         {
-            var pause = Precision * (SystemClock.Instance.Elapsed - start);
+            var pause = Precision * (NodePlatform.Of(system).Clock.Elapsed - start);
             await Task.Delay(new TimeSpan(Math.Clamp(pause.Ticks, ShortestPause.Ticks, LongestPause.Ticks)), stop).ConfigureAwait(false);
         }
 

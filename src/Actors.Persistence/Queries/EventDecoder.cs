@@ -10,7 +10,7 @@ internal sealed class EventDecoder(ExtendedActorSystem system, string plugin)
 {
     private readonly PayloadCodec _codec = new(system, serializer: null);        // each stored event names its serializer
     private readonly EventAdapters _adapters =
-        Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(ImportPlans.OwnerOfAdapters(system, plugin));
+        Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(ImportFeature.OwnerOfAdapters(system, plugin));
 
     /// <summary>An adapter may drop the event, or make several of it.</summary>
     public IReadOnlyList<EventEnvelope> Decode(StoredEvent stored, ReadOnlyMemory<byte> content, Offset offset)

@@ -34,7 +34,8 @@ public sealed class JournalFixture : IAsyncDisposable
             all.AddSingleton<IHostLifetime, NoSignals>().AddReplication().AddAkka("test", builder =>
             {
                 builder.AddHocon($"akka.loglevel = WARNING\n{NoTransport.Hocon}", HoconAddMode.Prepend)
-                    .WithDevelopmentNode(options ?? (_ => { }), _store)
+                    .WithPlan(NodePlan.Empty.On(new NodePlatform { OpenStore = _ => _store }))
+                    .WithDevelopmentNode(options ?? (_ => { }))
                     .WithReplicatedPersistence();
                 akka?.Invoke(builder);
             });

@@ -27,12 +27,11 @@ public static class TestNode
         AkkaCompletion.AddTo(services);
 
         // AddActors and AddReplication replace this plan by theirs.
-        services.TryAddSingleton(new AkkaCompletion.Plan((akka, provider) => AkkaCompletion.StartFirst(akka, () =>
+        services.TryAddSingleton<AkkaCompletion.Planner>((akka, provider) =>
         {
-            new NodeChoice(akka, provider, _ => { }).Add(Config.Empty);
-            if (!akka.HasJournalGroups())
-                akka.WithReplicatedPersistence();
-        })));
-        return services.AddSingleton(new InMemoryNode((store ?? new TestStore()).Store, NoTransport.ClassName));
+            var plan = new NodeChoice(akka, provider, _ => { }).AddTo(NodePlan.Of(akka), development: Config.Empty);
+            return plan.Has<JournalFeature>() ? plan : plan.With(new JournalFeature(group: null, keepsShardingStore: false));
+        });
+        return services.AddSingleton(new InMemoryNode((store ?? new TestStore()).Store));
     }
 }

@@ -1,17 +1,8 @@
-using System.Collections.Concurrent;
-using Actors.Balancing;
-using Actors.Broadcast;
-using Actors.GroupDirectory;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Replication.Backlog;
 using Actors.Replication.Client;
-using Actors.Replication.KeyValue;
-using Actors.Replication.Order;
 using Actors.Sharding;
 using Actors.Storage;
-using Akka.Actor;
-using Akka.Event;
 
 namespace Actors.Clustering;
 

@@ -17,7 +17,7 @@ public sealed class HostLoggerTests : IDisposable
     public HostLoggerTests()
     {
         var factory = LoggerFactory.Create(logging => logging.SetMinimumLevel(LogLevel.Trace).AddProvider(_lines));
-        _system = ActorSystem.Create("log", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(ReplicationHosting.NodeDefaults), new HostLoggerSetup(factory)));
+        _system = ActorSystem.Create("log", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(WholeNode.Defaults), new HostLoggerSetup(factory)));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Actors.Hosting;
 using Actors.Persistence.Failover;
 using Actors.TestKit;
 using Akka.Actor;
@@ -35,11 +36,11 @@ public sealed class FastFailoverTests
         socket.Bind(new IPEndPoint(IPAddress.Loopback, Ports.Free()));
         socket.Listen();
         var address = new Address("akka.tcp", "test", "127.0.0.1", ((IPEndPoint)socket.LocalEndPoint!).Port);
-        Assert.False(await PortProbes.IsRefusedAsync(address));
+        Assert.False(await NodePlatform.Machine.IsRefusedAsync(address, Patience));
 
         socket.Close();
 
-        await new Poller(Patience).UntilAsync(() => PortProbes.IsRefusedAsync(address));
+        await new Poller(Patience).UntilAsync(() => NodePlatform.Machine.IsRefusedAsync(address, Patience));
     }
 
     [Theory, Gate]

@@ -242,7 +242,7 @@ public sealed class ImportSwitchTests : SqlNode
     private async Task<bool> HasWritesAsync()
     {
         var journal = await TargetAsync();
-        var sql = ImportPlans.Of(Sys)[0].Open(Sys.Settings.Config, TimeProvider.System);
+        var sql = ImportFeature.PlansOf(Sys)[0].Open(Sys.Settings.Config, TimeProvider.System);
         return await new SqlWatch(sql, TimeProvider.System).HasWritesAsync(journal, await journal.StateAsync(), CancellationToken.None);
     }
 

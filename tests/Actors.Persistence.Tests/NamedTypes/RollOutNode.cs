@@ -117,7 +117,7 @@ internal sealed class RollOutNode(IServiceProvider services, string run)
     /// <summary>The manifest of the cart's last event.</summary>
     private async Task<string[]> FormsAsync(int cart)
     {
-        var journal = JournalViews.Of(services.GetRequiredService<ActorSystem>())[0];
+        var journal = IJournalFeature.ViewsOf(services.GetRequiredService<ActorSystem>())[0];
         var id = (await journal.IdsAsync($"cart-{cart}.", "", 1, onlyWithSkipped: false, default)).Ids[0];
         return [$"'{(await journal.RecordsAsync(RecordKind.Event, id.Id, id.Highest, 1, default)).Records[0].Manifest}'"];
     }

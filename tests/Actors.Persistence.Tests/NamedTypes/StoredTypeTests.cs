@@ -130,7 +130,7 @@ public sealed class StoredTypeTests : JournalNode
         var query = await Assert.ThrowsAsync<SerializationException>(() => AllAsync(Queries.CurrentAllEvents(Offset.NoOffset())));
         Assert.Contains("no type has the name 'basket'", query.Message);
         Assert.Equal("basket", (await StoredAsync(RecordKind.Event)).Manifest);
-        await JournalViews.Of(Sys)[0].MarkAsync("cart", 1, isSkipped: true, "ops", "removed", default);
+        await IJournalFeature.ViewsOf(Sys)[0].MarkAsync("cart", 1, isSkipped: true, "ops", "removed", default);
         Assert.Equal([new Ordered(Tea)], await EventsAsync());
     }
 
@@ -178,7 +178,7 @@ public sealed class StoredTypeTests : JournalNode
 
     private async Task<(int? Serializer, string Manifest, string Json)> StoredAsync(RecordKind kind, long number = 1)
     {
-        var record = (await JournalViews.Of(Sys)[0].RecordsAsync(kind, "cart", number, 1, default)).Records[0];
+        var record = (await IJournalFeature.ViewsOf(Sys)[0].RecordsAsync(kind, "cart", number, 1, default)).Records[0];
         return (record.Serializer, record.Manifest, Encoding.UTF8.GetString(record.Payload!.Value.Span));
     }
 

@@ -9,7 +9,7 @@ internal static class Loopback
 {
     /// <summary>The defaults of a node, but with Akka's own logger.</summary>
     public static Config Node => ConfigurationFactory.ParseString("""akka.loggers = ["Akka.Event.DefaultLogger"]""")
-        .WithFallback(Remoting()).WithFallback(ReplicationHosting.NodeDefaults);
+        .WithFallback(Remoting()).WithFallback(WholeNode.Defaults);
 
     /// <summary>Akka.Remote without the settings of this project. Port 0 takes a free port.</summary>
     public static Config Remoting(int port = 0, string logLevel = "WARNING") => ConfigurationFactory.ParseString($$"""

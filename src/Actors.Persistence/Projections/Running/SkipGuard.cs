@@ -1,3 +1,4 @@
+using Actors.Hosting;
 using Actors.Hosting.Joining;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Members;
@@ -36,7 +37,7 @@ internal static class SkipGuard
     private static bool StaysAlone(ActorSystem system)
     {
         var (cluster, config) = (Cluster.Get(system), system.Settings.Config);
-        var joinsBySeeds = !cluster.Settings.SeedNodes.IsEmpty || config.HasPath("akka.actor.serializers.actors-joining");
+        var joinsBySeeds = !cluster.Settings.SeedNodes.IsEmpty || NodePlan.Of(system).JoinsByAddress;
         var willJoin = joinsBySeeds || ClusterJoin.HasBootstrap(config);
         return cluster.State.Members.IsEmpty && !willJoin;
     }

@@ -1,6 +1,3 @@
-using Akka.Actor;
-using Akka.Actor.Setup;
-
 namespace Actors.Hosting.Journals;
 
 /// <summary>The result of comparing a database with the journal that has imported it.</summary>
@@ -12,10 +9,5 @@ internal sealed record ImportVerification(RowTally Sql, RowTally Journal, string
 /// <param name="Hash">Of all their fields, in hexadecimal digits.</param>
 internal sealed record RowTally(long Events, long Snapshots, string Hash);
 
-/// <summary>Lets the HTTP API verify an import. <c>WithSqlImport</c> adds this setup.</summary>
-internal sealed class ImportVerifier(Func<ActorSystem, string, CancellationToken, Task<ImportVerification>?> verify) : Setup
-{
-    /// <summary>Null when this node has no import into that journal.</summary>
-    /// <exception cref="Replication.Operations.OperationFailedException">One side cannot be read.</exception>
-    public Task<ImportVerification>? Start(ActorSystem system, string journal, CancellationToken stop) => verify(system, journal, stop);
-}
+/// <param name="Events">How many the journal had.</param>
+internal sealed record DiscardedImport(long Events);

@@ -1,5 +1,4 @@
 using Actors.Hosting.Http.Recording;
-using Akka;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.DependencyInjection;
@@ -12,19 +11,24 @@ using Microsoft.Extensions.Options;
 namespace Actors.Hosting.Http;
 
 /// <summary>A web server for the API alone, in an application that need not have one. It lives as long as the actor system.</summary>
-internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions options)
+internal sealed class HttpApiFeature(int? port, string? host, ReplicationApiOptions options) : NodeFeature, IServesHttp
 {
     /// <summary>How long running requests may take when the system stops. Akka gives the phase 5 s.</summary>
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(3);
 
     private WebApplication? _app;
 
+    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Monitoring, Build), new(NodeStage.Serving, StartAsync)];
+
     /// <summary>Checks the settings and begins to record, before the replicas start.</summary>
     /// <exception cref="ConfigurationException">A setting is wrong, or the port is in use.</exception>
-    public void Build(ActorSystem system, NodeSettings settings)
+    private void Build(ActorSystem system)
     {
-        if (IsInTest(system))
+        var plan = NodePlan.Of(system);
+        if (plan is not { Platform.HasSockets: true, Settings: { } settings })
             return;
+        if (plan.Find<HttpApiFeature>() != this)
+            throw new ConfigurationException("WithReplicationApi is called twice: a node has one server of its own");
         var address = AddressOf(settings);
         var application = DependencyResolver.For(system).Resolver;
         options.TokensFile ??= application.GetService<IOptions<ReplicationApiOptions>>()?.Value.TokensFile;     // no open door beside it
@@ -49,8 +53,8 @@ internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions o
         if (settings.Faults is not null)
             UpCluster.AddTo(builder.Services, node, settings.Faults);
         var app = _app = builder.Build();
-        var stop = new Lazy<Task<Done>>(() => StopAsync(app));
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseServiceUnbind, "replication-api", () => stop.Value);
+        var stop = new Lazy<Task>(() => StopAsync(app));
+        NodeLifecycle.Of(system).OnStop(NodeStage.Serving, "replication-api", () => stop.Value);
         system.RegisterOnTermination(() => stop.Value.Wait(2 * StopLimit));       // a system may end without its phases
         HttpApi.Prepare(app.Services);
         app.UseHttpApi();
@@ -58,26 +62,21 @@ internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions o
             app.Logger.LogWarning("insecure = on: the HTTP API at {Address} lacks TLS or a token", address);
     }
 
-    public async Task StartAsync(ActorSystem system)
+    private async Task StartAsync(ActorSystem system)
     {
-        if (IsInTest(system))
-            return;
-        var replication = ReplicationExtension.Of(system);      // it has called Build
+        var replication = ReplicationExtension.Of(system);      // refuses a node without a disk
         if (_app is null)
-            throw new ConfigurationException("WithReplicationApi is called twice: a node has one server of its own");
+            return;
         _app.Services.GetRequiredService<RecordingExchange>().Start();
         await _app.StartAsync().ConfigureAwait(false);
         replication.HttpUrl = _app.Services.GetRequiredService<NodeInfo>().Http;
         _app.Logger.LogInformation("The dashboard and the HTTP API are at {Url}", replication.HttpUrl);
     }
 
-    private static bool IsInTest(ActorSystem system) => DependencyResolver.For(system).Resolver.GetService<InMemoryNode>() is not null;
-
-    private static async Task<Done> StopAsync(WebApplication app)
+    private static async Task StopAsync(WebApplication app)
     {
         await using (app.ConfigureAwait(false))
             await Task.Run(() => app.StopAsync()).ConfigureAwait(false);
-        return Done.Instance;
     }
 
     private NodeAddress AddressOf(NodeSettings settings)

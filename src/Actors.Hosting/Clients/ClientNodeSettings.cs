@@ -1,11 +1,10 @@
 using Actors.Replication;
 using Actors.Storage;
-using Akka.Actor.Setup;
 
 namespace Actors.Hosting.Clients;
 
-/// <summary>The checked settings of a client node, for the actor system that is about to start.</summary>
-internal sealed class ClientSetup : Setup
+/// <summary>The checked settings of a client node.</summary>
+internal sealed class ClientNodeSettings
 {
     public required string Cluster { get; init; }
 

@@ -1,0 +1,78 @@
+using Actors.Hosting;
+using Actors.Hosting.Configuration;
+using Actors.Hosting.Http;
+using Actors.Persistence;
+using Actors.Persistence.Failover;
+using Actors.Persistence.Import;
+using Actors.Persistence.Members;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Configuration;
+using Akka.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Actors;
+
+/// <summary>The serializers and the log of an application. It comes before the node, so a wrong type leaves no data folder.</summary>
+internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvider services) : NodeFeature
+{
+    private const string PluginsInMemory = """
+        akka.persistence.journal.plugin = akka.persistence.journal.replicated
+        akka.persistence.snapshot-store.plugin = akka.persistence.snapshot-store.replicated
+        akka.cluster.sharding { journal-plugin-id = "", snapshot-plugin-id = "", remember-entities-store = eventsourced }
+        """;
+
+    private readonly ILoggerFactory _loggers = services.GetRequiredService<ILoggerFactory>();
+    private readonly string? _tool = DesignTimeTools.Of(services);
+    private readonly bool _needsNames = NeedsNames(declared);
+
+    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Store, CheckRequests), StartStep.In(NodeStage.Active, LogStart)];
+
+    public override void Configure(AkkaConfigurationBuilder akka)
+    {
+        if (_tool is not null)
+            akka.AddHocon(PluginsInMemory, HoconAddMode.Prepend);
+        if (declared.IsNewApplication)
+            akka.AddHocon("akka.actor.ask-timeout = 10s", HoconAddMode.Append).WithHostLogging(_loggers);
+        declared.Assemblies.Declare(akka, declared.Names, writesPlainValues: _needsNames).RequiresNames = declared.RequireNames;
+        if (declared.RestrictRemoting)
+            akka.WithRestrictedRemoting();
+    }
+
+    private static bool NeedsNames(ActorsBuilder declared)
+    {
+        var needsNames = declared.RestrictRemoting || declared.RequireNames;
+        if (declared.Names.ReadOnly && needsNames)
+            throw new ConfigurationException("with ReadOnly, types are written without names: turn off RestrictRemoting and RequireNames");
+        return needsNames;
+    }
+
+    private void CheckRequests(ActorSystem system)
+    {
+        if (declared.RestrictRemoting)
+            new MessageCheck(system).RequireNames(declared.Assemblies.Types);
+    }
+
+    private void LogStart(ExtendedActorSystem system)
+    {
+        var kind = NodePlan.Of(system).Kind;
+        var log = _loggers.CreateLogger("Actors");
+        if (_tool is not null && log.IsEnabled(LogLevel.Information))
+            log.LogInformation("{Tool} runs this host, so its node is empty and in memory", _tool);
+        if (kind is NodeKind.Test || !log.IsEnabled(LogLevel.Information))
+            return;
+        if (kind is NodeKind.Client)
+        {
+            log.LogInformation("This is a client node, without a disk");
+            return;
+        }
+
+        var node = ReplicationExtension.Of(system).Settings;
+        var address = system.Provider.DefaultAddress;
+        var name = kind is NodeKind.Development ? "The development node" : $"Node {node.Node} of cluster {node.Cluster}";
+        log.LogInformation("{Node} is at {Address}, with its data in {Folder}", name, address, Path.GetFullPath(node.DataDirectory));
+    }
+}

@@ -1,0 +1,83 @@
+using Actors.Hosting;
+using Actors.Hosting.Http;
+using Actors.Persistence;
+using Actors.Persistence.Failover;
+using Actors.Persistence.Import;
+using Actors.Persistence.Members;
+using Akka.Cluster.Hosting;
+using Akka.Configuration;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Actors;
+
+/// <summary>Turns the settings and the declarations of an application into its plan. It changes nothing, and opens nothing.</summary>
+internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurationBuilder akka, IServiceProvider services)
+{
+    private readonly NodeChoice _choice = new(akka, services, node => declared.NodeSteps.ForEach(step => step(node, services)));
+    private readonly Mistakes _mistakes = new();
+    private readonly bool _isTool = DesignTimeTools.Of(services) is not null;
+    private NodePlan _plan = NodePlan.Of(akka);
+
+    private bool IsTest => _plan.Kind is NodeKind.Test;
+
+    private bool HasCluster => _choice.HasCluster || _plan.JoinsByAddress || _plan.Has<DevelopmentFeature>();
+
+    /// <param name="akka">The builder with the settings, and with all of the application's own calls.</param>
+    /// <exception cref="ConfigurationException">One line with all mistakes.</exception>
+    public static NodePlan Plan(ActorsBuilder declared, AkkaConfigurationBuilder akka, IServiceProvider services)
+    {
+        var planner = new ApplicationPlanner(declared, akka, services);
+        planner.AddNode();
+        planner.AddJournal();
+        planner.AddDeclarations();
+        planner._mistakes.ThrowIfAny();
+        return planner._plan;
+    }
+
+    private void Add(Func<NodeFeature> make) => _mistakes.Check(() => _plan = _plan.With(make()));
+
+    private void AddNode()
+    {
+        Add(() => new ApplicationFeature(declared, services));
+        var addsDashboard = declared.Dashboard && !_plan.Has<HttpApiFeature>();
+        _mistakes.Check(() => _plan = _choice.AddTo(_plan, development: addsDashboard ? "actors.http.port = 8081" : Config.Empty));
+        if (addsDashboard && _plan.Settings?.Http is not null)
+            Add(() => new HttpApiFeature(port: null, host: null, new ReplicationApiOptions()));
+        if (declared.BufferedTransport && _plan.Platform.HasSockets)
+            Add(() => new AkkaSettings(builder => builder.WithBufferedTransport()));
+        if (declared.IsNewApplication && HasCluster)
+            Add(() => new AkkaSettings(builder => builder.WithAkkaClusterReadinessCheck()));
+    }
+
+    private void AddJournal()
+    {
+        // Akka's default store for remembered entities is a folder, which tests would share.
+        if (!_plan.Has<JournalFeature>())
+            Add(() => new JournalFeature(declared.Journal, keepsShardingStore: !declared.IsNewApplication && !IsTest));
+        else if (declared.Journal is not null)
+            _mistakes.Add("ConfigureJournal cannot act beside WithReplicatedPersistence: keep one of them");
+
+        var needsFailover = declared.FastFailover && HasCluster && !IsTest;
+        if (needsFailover && !_plan.Has<FailoverFeature>())
+            Add(() => new FailoverFeature(akka.Hocon()));
+
+        // Later features look at the plugins that an import changes.
+        foreach (var (database, options) in _isTool ? [] : declared.Imports)
+            Add(() => new ImportFeature(database, options, _plan, akka.Hocon()));
+    }
+
+    private void AddDeclarations()
+    {
+        var lacksCluster = _plan.Kind is not null && !HasCluster;
+        if (lacksCluster && declared.Entities.Values.FirstOrDefault() is { } entity)
+            _mistakes.Add($"actors.address is missing: the entity '{entity}' needs an Akka cluster, and so an address");
+        foreach (var make in declared.Features)
+            Add(() => make(services));
+        if (HasCluster && !IsTest)
+            Add(() => new MemberFeature(declared.Shards, services.GetService<IHostApplicationLifetime>()));
+        if (_plan.Kind is not NodeKind.Client && !_isTool)
+            declared.EffectHandlers.ForEach(Add);
+    }
+}

@@ -1,0 +1,55 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Actors.Hosting;
+
+/// <summary>One part of a node, with its defaults, groups, health checks, start and stop.</summary>
+/// <remarks>Its constructor changes nothing, and throws a <see cref="ConfigurationException"/> for a wrong declaration.</remarks>
+internal abstract class NodeFeature
+{
+    /// <summary>At most one for each stage. A step adds its stop with <see cref="NodeLifecycle.OnStop"/>.</summary>
+    public virtual IEnumerable<StartStep> Steps => [];
+
+    public virtual IEnumerable<FeatureCheck> HealthChecks => [];
+
+    /// <summary>The groups that the application's services may ask for. <see cref="IHostedNode.AddGroup"/> starts a group.</summary>
+    public virtual IEnumerable<FeatureGroup> InjectedGroups => [];
+
+    /// <summary>Adds HOCON and serializers. The builder has those of the earlier features.</summary>
+    public virtual void Configure(AkkaConfigurationBuilder akka)
+    {
+    }
+
+    /// <summary>Why this process must fail its probes, although its groups work; usually null.</summary>
+    public virtual string? WhyShutOut(ActorSystem system) => null;
+}
+
+/// <summary>What a feature does in one stage of the start.</summary>
+internal sealed record StartStep(NodeStage Stage, Func<ExtendedActorSystem, Task> RunAsync)
+{
+    public static StartStep In(NodeStage stage, Action<ExtendedActorSystem> run) => new(stage, system =>
+    {
+        run(system);
+        return Task.CompletedTask;
+    });
+}
+
+/// <summary>A health check with the tag <c>replication</c>.</summary>
+/// <param name="Probe">The further tag <c>ready</c> or <c>live</c>; null for a check that fails no probe.</param>
+internal sealed record FeatureCheck(
+    string Name, Func<ActorSystem, CancellationToken, Task<HealthCheckResult>> RunAsync, string? Probe = null)
+{
+    public FeatureCheck(string name, Func<ActorSystem, HealthCheckResult> run) : this(name, (system, _) => Task.FromResult(run(system)))
+    {
+    }
+
+    public string[] Tags => Probe is null ? ["replication"] : ["replication", Probe];
+}
+
+/// <summary>A feature that only sets Akka up.</summary>
+internal sealed class AkkaSettings(Action<AkkaConfigurationBuilder> add) : NodeFeature
+{
+    public override void Configure(AkkaConfigurationBuilder akka) => add(akka);
+}

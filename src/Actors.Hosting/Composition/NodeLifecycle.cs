@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using System.Runtime.ExceptionServices;
+using Akka;
+using Akka.Actor;
+using Akka.Event;
+
+namespace Actors.Hosting;
+
+/// <summary>Starts the features of a <see cref="NodePlan"/> stage by stage, and stops them in the reverse order.</summary>
+internal sealed class NodeLifecycle(ExtendedActorSystem system) : IExtension
+{
+    private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(NodeLifecycle));
+    private readonly Lock _startOfNode = new();
+    private readonly List<(NodeFeature Feature, StartStep Step)> _pending =
+        [.. from feature in NodePlan.Of(system).Features from step in feature.Steps orderby step.Stage select (feature, step)];
+    private ExceptionDispatchInfo? _failure;
+    private volatile bool _hasNode;
+
+    public static NodeLifecycle Of(ActorSystem system) => system.WithExtension<NodeLifecycle, Id>();
+
+    /// <summary>Runs the stages up to <see cref="NodeStage.Replication"/>, once. Any thread may call it, also from those stages.</summary>
+    public void StartNode()
+    {
+        if (_hasNode || _startOfNode.IsHeldByCurrentThread)
+            return;
+        lock (_startOfNode)
+        {
+            _failure?.Throw();
+            try
+            {
+                if (!_hasNode)
+                    RunAsync((_, stage) => stage <= NodeStage.Replication).GetAwaiter().GetResult();
+                _hasNode = true;
+            }
+            catch (Exception e)
+            {
+                _failure = ExceptionDispatchInfo.Capture(e);
+                throw;
+            }
+        }
+    }
+
+    /// <summary>Runs a feature's step, after all earlier stages. Only the host calls it, for one step after the other.</summary>
+    public Task StartAsync(NodeFeature feature, NodeStage stage)
+    {
+        StartNode();
+
+        // Later steps keep their places among the callbacks of the application, because each may need what the other has started.
+        var startsWhole = stage < NodeStage.Application;
+        return RunAsync((other, its) => its < stage || (its == stage && (startsWhole || other == feature)));
+    }
+
+    /// <summary>Adds work for an orderly stop. All work of one phase of Akka's shutdown runs at the same time, for about 5 s.</summary>
+    public void OnStop(NodeStage stage, string name, Func<Task> stop) =>
+        CoordinatedShutdown.Get(system).AddTask(PhaseOf(stage), name, async () =>
+        {
+            var time = Stopwatch.StartNew();
+            await stop().ConfigureAwait(false);
+            _log.Debug("stage {0}: {1} has stopped in {2} ms", stage, name, time.ElapsedMilliseconds);
+            return Done.Instance;
+        });
+
+    private static string PhaseOf(NodeStage stage) => stage switch
+    {
+        NodeStage.Active => CoordinatedShutdown.PhaseBeforeServiceUnbind,
+        NodeStage.Serving => CoordinatedShutdown.PhaseServiceUnbind,
+        NodeStage.Application => CoordinatedShutdown.PhaseBeforeClusterShutdown,
+        NodeStage.Persistence => CoordinatedShutdown.PhaseClusterExitingDone,
+        NodeStage.Membership or NodeStage.Import => CoordinatedShutdown.PhaseClusterShutdown,
+        NodeStage.Replication => CoordinatedShutdown.PhaseBeforeActorSystemTerminate,
+        _ => StoreStatePhase.Name,
+    };
+
+    private async Task RunAsync(Func<NodeFeature, NodeStage, bool> isDue)
+    {
+        foreach (var due in _pending.FindAll(each => isDue(each.Feature, each.Step.Stage)))
+        {
+            _pending.Remove(due);
+            var time = Stopwatch.StartNew();
+            await due.Step.RunAsync(system).ConfigureAwait(false);
+            var name = KeyedGroup.TextOf(due.Feature.GetType());
+            _log.Debug("stage {0}: {1} has started in {2} ms", due.Step.Stage, name, time.ElapsedMilliseconds);
+        }
+    }
+
+    private sealed class Id : ExtensionIdProvider<NodeLifecycle>
+    {
+        public override NodeLifecycle CreateExtension(ExtendedActorSystem system) => new(system);
+    }
+}

@@ -1,0 +1,22 @@
+using Actors.Hosting.Clients;
+using Actors.Hosting.Connections;
+using Actors.Hosting.Monitoring;
+using Akka.Actor;
+
+namespace Actors.Hosting;
+
+/// <summary>Serves client nodes and reports, and follows the events of the Akka cluster and the node's certificates.</summary>
+internal sealed class PeerFeature : NodeFeature
+{
+    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Replication, Start)];
+
+    private static void Start(ActorSystem system)
+    {
+        var host = ReplicationExtension.Of(system);
+        ClientConnections.Of(system).Serve(DirectConnections.Of(system).Senders, host.Node.Jobs);
+        ProcessReports.Serve(system);
+        system.ActorOf(MembershipHints.Props(host.Peers, host.Node.Replicas, host.Node.Participants), MembershipHints.Name);
+        if (host.Settings.Tls is { } tls)
+            system.ActorOf(CertificateWatch.Props(host.Settings.Node, tls, host.Labels), "replication-certificates");
+    }
+}

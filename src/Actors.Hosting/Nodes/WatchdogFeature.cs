@@ -1,0 +1,60 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using Actors.Hosting.Platform;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Storage;
+using Akka.Actor;
+
+namespace Actors.Hosting;
+
+/// <summary>Watches the store, its volume, the calls of state machines and the load of the machine.</summary>
+internal sealed class WatchdogFeature : NodeFeature
+{
+    private static readonly TimeSpan LogSizeInterval = TimeSpan.FromSeconds(5);
+
+    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Replication, Start)];
+
+    private static void Start(ActorSystem system)
+    {
+        var host = ReplicationExtension.Of(system);
+        if (host.Files is { } files)
+        {
+            Repeat("describe the store", LogSizeInterval, () => Describe(files, host.Labels));
+            VolumeMeter.Report(files.Volume, host.Settings.Node.Value, host.Node.Jobs.Stopping);
+
+            // The store measures as it writes. Compactions and other programs change the free space too.
+            Repeat("measure the volume", WatchdogTick.Interval, () => files.Volume.Measure());
+        }
+
+        Repeat("look for calls that hang", WatchdogTick.Interval, () => EndProcessIfHung(host));
+        if (!NodePlatform.Of(system).HasRealTime)
+            return;
+        Precompiler.PrepareFailover();
+        ProcessorWaits.Watch();
+
+        void Repeat(string name, TimeSpan pause, Action work) => host.Node.Jobs.Repeat(name, pause, _ =>
+        {
+            work();
+            return Task.CompletedTask;
+        });
+    }
+
+    // .NET cannot stop a thread, and an orderly stop would wait for it.
+    private static void EndProcessIfHung(ReplicationExtension host)
+    {
+        host.Node.Replicas.Tell(WatchdogTick.Instance, ActorRefs.NoSender);
+        var timeout = host.Settings.CallTimeout;
+        var isExcused = Debugger.IsAttached || host.Node.Root?.DiskWatch is { IsStuck: true };
+        if (!isExcused && host.Calls.FindHang(timeout / WatchdogTick.Interval) is { } caller)
+            Environment.FailFast($"{caller} has hung for {timeout.TotalSeconds} s (actors.call-timeout): restart this node");
+    }
+
+    private static void Describe(RocksDbStore store, ConcurrentDictionary<string, string> labels)
+    {
+        const int NamedQuarantines = 10;        // a label has at most 256 characters
+        labels["log-bytes"] = store.LogBytes.ToString(CultureInfo.InvariantCulture);
+        labels[Purge.QuarantinesLabel] = string.Join(", ", store.Quarantines.Order(StringComparer.Ordinal).Take(NamedQuarantines));
+    }
+}

@@ -1,0 +1,91 @@
+using System.Collections.Concurrent;
+using Actors.Hosting;
+using Actors.Hosting.Configuration;
+using Actors.Hosting.Projections;
+using Actors.Membership;
+using Actors.Replication;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.DependencyInjection;
+using Akka.Event;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Actors.Persistence.Projections;
+
+/// <summary>The projections of one actor system.</summary>
+internal sealed class HostedProjections(ExtendedActorSystem system) : IExtension
+{
+    private readonly IHostedNode _host = IHostedNode.Of(system);
+    private readonly Dictionary<string, IReplicatedGroup> _groups = [];
+    private readonly ConcurrentDictionary<string, ProjectionParts> _started = [];
+    private readonly string _clientName = $"client-{Random.Shared.Next():x8}";
+
+    public IReplicatedGroup Control => GroupOf<ProjectionControl>(ProjectionControl.Group.Value);
+
+    private IServiceProvider Services => DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
+
+    public static HostedProjections Of(ActorSystem system) => system.WithExtension<HostedProjections, Id>();
+
+    public IReplicatedGroup GroupOf<T>(string name)
+    {
+        lock (_groups)
+            return _groups.GetValueOrDefault(name) ?? (_groups[name] = FindOrAdd<T>(new GroupId(name)));
+    }
+
+    public ProjectionParts PartsOf(string name) => _started.GetValueOrDefault(name)
+        ?? throw new KeyNotFoundException($"this node has no projection '{name}'; {Nearest.Hint(name, [.. _started.Keys.Order()])}");
+
+    public void Start<T>(string name, Source source, ProjectionSettings settings) where T : IProjection
+    {
+        if (_started.ContainsKey(name))
+            throw new ConfigurationException($"the projection '{name}' appears twice: give each its own name");
+        var plugins = new PluginSettings(system.Settings.Config);
+        if (!plugins.Ids.Contains(source.Plugin))
+        {
+            throw new ConfigurationException(
+                $"projection '{name}': {source.Plugin} is no replicated journal: check the id, and call WithReplicatedPersistence()");
+        }
+
+        var (journals, projection) = (PersistenceGroups.Of(system), Create<T>());
+        var worker = new ProjectionWorker(new ProjectionParts
+        {
+            Name = name,
+            Node = _host.Node.Id.IsNone ? _clientName : _host.Node.Id.Value,
+            Source = source,
+            Settings = settings,
+            Control = Control,
+            Target = projection.TargetIn(projection is IStateMachine ? GroupOf<T>(name) : Control),
+            Journal = journals.DataOf(source.Plugin).Settled,
+            FindJournal = journals.DataOf(source.Plugin).FindAsync,
+            KeepsDeletedEventsFor = plugins.KeepsDeletedEventsFor(source.Plugin),
+            NewsOf = journals.NewsOf,
+            Decode = new EventDecoder(system, source.Plugin).Decode,
+            SkipObstacle = unreadable => SkipGuard.Obstacle(system, unreadable.TypeName),
+            Time = _host.Node.Time,
+            Random = Random.Shared,
+            Log = Logging.GetLogger(system, typeof(T)),
+        }, journals.Jobs);
+        _started[name] = worker.Parts;
+        if (projection is not IStateMachine && DesignTimeTools.Of(Services) is not null)
+            return;     // it would write to the real database
+        worker.Start();
+        _host.Projections?.Add(name);
+        ProjectionMeter.Observe(worker, journals.Jobs.Stopping);
+        NodeLifecycle.Of(system).OnStop(NodeStage.Active, $"projection-{name}", worker.LeaveAsync);
+    }
+
+    private IReplicatedGroup FindOrAdd<T>(GroupId id) => _host.Node.DescriptorOf(id)?.MachineType switch
+    {
+        null => _host.AddGroup(id, id.Value, () => (IStateMachine)Create<T>()!, same => same),
+        var type when type.IsAssignableTo(typeof(T)) => _host.Node.Connect(id),
+        var other => throw new ConfigurationException(
+            $"group '{id}' has the state machine {other.Name}, but a projection needs it for {typeof(T).Name}: rename one"),
+    };
+
+    public T Create<T>() => ActivatorUtilities.CreateInstance<T>(Services);
+
+    private sealed class Id : ExtensionIdProvider<HostedProjections>
+    {
+        public override HostedProjections CreateExtension(ExtendedActorSystem system) => new(system);
+    }
+}

@@ -1,0 +1,39 @@
+using Actors.Hosting;
+using Actors.Hosting.Projections;
+using Actors.Membership;
+using Actors.Replication;
+using Akka.Configuration;
+
+namespace Actors.Persistence.Projections;
+
+/// <summary>Runs a projection once in the cluster.</summary>
+internal sealed class ProjectionFeature<T> : NodeFeature where T : class, IProjection
+{
+    public ProjectionFeature(string name, Source source, ProjectionSettings? settings)
+    {
+        if (!Name.IsValid(name) || name is "projections" or "leases" or PluginSettings.FirstGroup || ReservedGroups.Contains(new(name)))
+        {
+            throw new ConfigurationException(
+                $"'{name}' is no name for a projection: write 1 to {Name.MaxLength} of a-z, 0-9, '-', '_' and '.', beginning with a letter "
+                + $"or digit. 'projections', 'leases', '{PluginSettings.FirstGroup}' and '{ReservedGroups.Prefix}*' are taken");
+        }
+
+        settings = (settings ?? new ProjectionSettings()).Validated(name);
+        var control = GroupOf<ProjectionControl>(ProjectionControl.Group.Value);
+        InjectedGroups = typeof(T).IsAssignableTo(typeof(IStateMachine)) ? [control, GroupOf<T>(name)] : [control];
+        Steps = [StartStep.In(NodeStage.Application, system => HostedProjections.Of(system).Start<T>(name, source, settings))];
+    }
+
+    public override IEnumerable<StartStep> Steps { get; }
+
+    public override IEnumerable<FeatureGroup> InjectedGroups { get; }
+
+    public override IEnumerable<FeatureCheck> HealthChecks =>
+        [new("projections", (system, stop) => ProjectionHealth.CheckAsync(system.GetProjections(), stop))];
+
+    private static FeatureGroup GroupOf<TMachine>(string name) where TMachine : class => new(
+        name,
+        typeof(TMachine),
+        system => HostedProjections.Of(system).Create<TMachine>(),
+        system => HostedProjections.Of(system).GroupOf<TMachine>(name));
+}

@@ -1,17 +1,8 @@
 using Actors.Hosting;
-using Actors.Hosting.Configuration;
-using Actors.Hosting.Http;
-using Actors.Persistence;
-using Actors.Persistence.Failover;
-using Actors.Persistence.Import;
-using Actors.Persistence.Members;
 using Akka.Actor;
-using Akka.Cluster.Hosting;
 using Akka.Configuration;
 using Akka.Hosting;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Actors;
@@ -29,7 +20,8 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
     private readonly string? _tool = DesignTimeTools.Of(services);
     private readonly bool _needsNames = NeedsNames(declared);
 
-    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Store, CheckRequests), StartStep.In(NodeStage.Active, LogStart)];
+    public override IEnumerable<StartStep> Steps =>
+        [StartStep.In(NodeStage.Store, CheckRequests), StartStep.In(NodeStage.Active, LogStart)];
 
     public override void Configure(AkkaConfigurationBuilder akka)
     {
@@ -50,9 +42,10 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
         return needsNames;
     }
 
-    private void CheckRequests(ActorSystem system)
+    // A client node without an address sends no request, and lacks the serializers of Akka.Remote for texts and numbers.
+    private void CheckRequests(ExtendedActorSystem system)
     {
-        if (declared.RestrictRemoting)
+        if (declared.RestrictRemoting && system.Provider is not LocalActorRefProvider)
             new MessageCheck(system).RequireNames(declared.Assemblies.Types);
     }
 

@@ -1,15 +1,19 @@
 using System.Diagnostics;
+using Actors.Hosting;
 using Akka.Configuration;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Routing.Template;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 
 namespace Actors;
 
-/// <summary>Serves the host's health checks at one path, in front of the application's middleware.</summary>
+/// <summary>Serves the host's health checks at one path, and two probes below it, in front of the application's middleware.</summary>
 internal sealed class HealthRoute(PathString path) : IStartupFilter
 {
     private const string Category = "Microsoft.Extensions.Diagnostics.HealthChecks.DefaultHealthCheckService";
@@ -28,13 +32,35 @@ internal sealed class HealthRoute(PathString path) : IStartupFilter
 
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
-        var isMapped = new Lazy<bool>(() => IsMapped(app.ApplicationServices));
-        app.MapWhen(
-            context => context.Request.Path == path && !isMapped.Value, health => health.UseHealthChecks(null));
+        Serve(app, path, new HealthCheckOptions());
+        foreach (var probe in (string[])["ready", "live"])
+        {
+            var options = new HealthCheckOptions { Predicate = check => check.Tags.Contains(probe), ResponseWriter = WriteProbeAsync };
+            Serve(app, path.Add(new PathString($"/{probe}")), options);
+        }
+
         next(app);
     };
 
-    private bool IsMapped(IServiceProvider services) =>
+    // The node's checks count as on the dashboard's port. This port may be public, so the answer has no reasons.
+    private static Task WriteProbeAsync(HttpContext context, HealthReport report)
+    {
+        if (!report.Entries.Values.Where(entry => entry.Tags.Contains("replication")).All(NewGroups.Serves))
+            context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        context.Response.ContentType = "text/plain";
+        return context.Response.WriteAsync(report.Status.ToString(), context.RequestAborted);
+    }
+
+    private void Serve(IApplicationBuilder app, PathString route, HealthCheckOptions options)
+    {
+        var isMapped = new Lazy<bool>(() => IsMapped(app.ApplicationServices, route));
+        app.MapWhen(context => context.Request.Path == route && !isMapped.Value, health => health.UseHealthChecks(null, options));
+    }
+
+    // A route such as /healthz/{probe} counts, and one that takes all paths does not.
+    private bool IsMapped(IServiceProvider services, PathString route) =>
         (services.GetService<EndpointDataSource>()?.Endpoints ?? []).OfType<RouteEndpoint>()
-            .Any(endpoint => path.Equals(new PathString("/" + endpoint.RoutePattern.RawText?.Trim('/'))));
+            .Select(endpoint => endpoint.RoutePattern)
+            .Where(pattern => pattern.Parameters.Count == 0 || new PathString("/" + pattern.RawText?.Trim('/')).StartsWithSegments(path))
+            .Any(pattern => new TemplateMatcher(new RouteTemplate(pattern), []).TryMatch(route, []));
 }

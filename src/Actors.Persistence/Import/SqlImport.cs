@@ -35,6 +35,7 @@ internal sealed class SqlImport
     private readonly WorkPacing _retries;
     private readonly WorkPacing _scans;
     private long _token;        // 0 while this node does not own the import
+    private long _attemptAt;    // a timestamp; the pause after a failure grows with the work since then
     private (long Beats, long At)? _heard;
 
     /// <param name="otherJournals">The SQL journals that no import reads.</param>
@@ -101,7 +102,7 @@ internal sealed class SqlImport
     {
         if (!_retries.IsDue)
             return;
-        var start = _time.GetTimestamp();
+        _attemptAt = _time.GetTimestamp();
         try
         {
             await StepAsync(stop).ConfigureAwait(false);
@@ -111,7 +112,7 @@ internal sealed class SqlImport
             // After a failure of the group, the next round shows whether another node has taken over.
             _progress.Fail(e, isPassing: e is OperationFailedException);
             if (e is not OperationFailedException)
-                _retries.Done(start, longest: TimeSpan.FromSeconds(30));
+                _retries.Done(_attemptAt, longest: TimeSpan.FromSeconds(30));
         }
     }
 
@@ -179,6 +180,7 @@ internal sealed class SqlImport
         ScanSoon();
         while (run.State.Phase is ImportPhase.Importing && !_progress.ShowsOtherOwner(token, state.Beats))
         {
+            _attemptAt = _time.GetTimestamp();
             if (!_plan.Options.Switch || !await TrySwitchAsync(run, stop).ConfigureAwait(false))
                 await FollowAsync(run, stop).ConfigureAwait(false);
         }

@@ -34,7 +34,11 @@ internal static class ImportDiscard
             if (await SwitchGuard.IsJournalInUseAsync(system, group).ConfigureAwait(false))
                 throw Refused("is in use: first start all processes with WithSqlPersistence, and without Switch = true");
             if (confirmed != events)
-                throw Refused($"has switched, and SQL may lack its {events} events: export them, and then confirm with --events {events}");
+            {
+                throw Refused(
+                    $"has switched, and SQL may lack its {events} events: export them in a process without the import, "
+                    + $"and then confirm with --events {events}");
+            }
         }
 
         await journal.Client.SubmitAsync(DiscardCommand.Of(layout.Import, lastPlace)).ConfigureAwait(false);

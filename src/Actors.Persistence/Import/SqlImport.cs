@@ -83,7 +83,8 @@ internal sealed class SqlImport
         }
         catch (Exception e) when (e is DbException or InvalidDataException)
         {
-            throw new OperationFailedException(Outcome.Failed, ImportProgress.LineOf(e));
+            var advice = e is DbException { IsTransient: true } ? "; the database did not answer, so verify again" : "";
+            throw new OperationFailedException(Outcome.Failed, ImportProgress.LineOf(e) + advice);
         }
     }
 

@@ -54,13 +54,17 @@ internal sealed class HealthRoute(PathString path) : IStartupFilter
     private void Serve(IApplicationBuilder app, PathString route, HealthCheckOptions options)
     {
         var isMapped = new Lazy<bool>(() => IsMapped(app.ApplicationServices, route));
-        app.MapWhen(context => context.Request.Path == route && !isMapped.Value, health => health.UseHealthChecks(null, options));
+        PathString[] paths = [route, route.Add(new PathString("/"))];
+        app.MapWhen(context => paths.Contains(context.Request.Path) && !isMapped.Value, health => health.UseHealthChecks(null, options));
     }
 
     // A route such as /healthz/{probe} counts, and one that takes all paths does not.
     private bool IsMapped(IServiceProvider services, PathString route) =>
         (services.GetService<EndpointDataSource>()?.Endpoints ?? []).OfType<RouteEndpoint>()
-            .Select(endpoint => endpoint.RoutePattern)
-            .Where(pattern => pattern.Parameters.Count == 0 || new PathString("/" + pattern.RawText?.Trim('/')).StartsWithSegments(path))
-            .Any(pattern => new TemplateMatcher(new RouteTemplate(pattern), []).TryMatch(route, []));
+            .Where(endpoint => endpoint.RoutePattern.Parameters.Count == 0 || IsReadBelowPath(endpoint))
+            .Any(endpoint => new TemplateMatcher(new RouteTemplate(endpoint.RoutePattern), []).TryMatch(route, []));
+
+    private bool IsReadBelowPath(RouteEndpoint endpoint) =>
+        new PathString("/" + endpoint.RoutePattern.RawText?.Trim('/')).StartsWithSegments(path)
+        && endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods.Contains(HttpMethods.Get) is not false;
 }

@@ -29,6 +29,6 @@ internal sealed class Mistakes
         if (_found is [var only])
             ExceptionDispatchInfo.Throw(only);
         if (_found.Count > 0)
-            throw new ConfigurationException(string.Join(". Also: ", _found.Select(mistake => mistake.Message).Distinct()));
+            throw new ConfigurationException(string.Join(" | ", _found.Select(mistake => mistake.Message).Distinct()));
     }
 }

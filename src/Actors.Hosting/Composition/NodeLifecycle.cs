@@ -41,13 +41,14 @@ internal sealed class NodeLifecycle(ExtendedActorSystem system) : IExtension
     }
 
     /// <summary>Runs a feature's step, after all earlier stages. Only the host calls it, for one step after the other.</summary>
-    public Task StartAsync(NodeFeature feature, NodeStage stage)
+    /// <param name="declared">The features up to that one's call. Those of later calls may need a callback of the application.</param>
+    public Task StartAsync(NodeFeature feature, NodeStage stage, NodePlan declared)
     {
         StartNode();
 
         // Later steps keep their places among the callbacks of the application, because each may need what the other has started.
         var startsWhole = stage < NodeStage.Application;
-        return RunAsync((other, its) => its < stage || (its == stage && (startsWhole || other == feature)));
+        return RunAsync((other, its) => its == stage ? startsWhole || other == feature : its < stage && declared.Features.Contains(other));
     }
 
     /// <summary>Adds work for an orderly stop. All work of one phase of Akka's shutdown runs at the same time, for about 5 s.</summary>
@@ -76,9 +77,10 @@ internal sealed class NodeLifecycle(ExtendedActorSystem system) : IExtension
         foreach (var due in _pending.FindAll(each => isDue(each.Feature, each.Step.Stage)))
         {
             _pending.Remove(due);
+            var name = KeyedGroup.TextOf(due.Feature.GetType());
+            _log.Debug("stage {0}: {1} starts", due.Step.Stage, name);
             var time = Stopwatch.StartNew();
             await due.Step.RunAsync(system).ConfigureAwait(false);
-            var name = KeyedGroup.TextOf(due.Feature.GetType());
             _log.Debug("stage {0}: {1} has started in {2} ms", due.Step.Stage, name, time.ElapsedMilliseconds);
         }
     }

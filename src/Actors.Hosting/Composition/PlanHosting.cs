@@ -25,16 +25,17 @@ internal static class PlanHosting
             akka.AddHocon($"akka.remote.dot-netty.tcp {{ {classes} }}", HoconAddMode.Prepend);
         }
 
-        return akka.WithFeatures(plan.Features.Except(earlier.Features));
+        return akka.WithFeatures([.. plan.Features.Except(earlier.Features)]);
     }
 
     /// <summary>The features add their settings now. They start at the latest where this call stands among the callbacks.</summary>
-    public static AkkaConfigurationBuilder WithFeatures(this AkkaConfigurationBuilder akka, params IEnumerable<NodeFeature> features)
+    public static AkkaConfigurationBuilder WithFeatures(this AkkaConfigurationBuilder akka, params IReadOnlyList<NodeFeature> features)
     {
+        var declared = NodePlan.Of(akka).With(features);
         foreach (var feature in features)
         {
             foreach (var step in feature.Steps)
-                AddCallback(akka, feature, step.Stage);
+                AddCallback(akka, feature, step.Stage, declared);
             feature.Configure(akka);
             Replace(akka, NodePlan.Of(akka).With(feature));
             foreach (var check in feature.HealthChecks)
@@ -54,7 +55,7 @@ internal static class PlanHosting
         starters.AddRange(earlier);
     }
 
-    private static void AddCallback(AkkaConfigurationBuilder akka, NodeFeature feature, NodeStage stage)
+    private static void AddCallback(AkkaConfigurationBuilder akka, NodeFeature feature, NodeStage stage, NodePlan declared)
     {
         if (stage is NodeStage.Import)
             StartFirst(akka, () => akka.WithActors(new ActorStarter(StartAsync)));
@@ -63,7 +64,7 @@ internal static class PlanHosting
         else if (stage >= NodeStage.Replication)        // the earlier stages start with the node
             akka.WithActors(new ActorStarter(StartAsync));
 
-        Task StartAsync(ActorSystem system, IActorRegistry _) => NodeLifecycle.Of(system).StartAsync(feature, stage);
+        Task StartAsync(ActorSystem system, IActorRegistry _) => NodeLifecycle.Of(system).StartAsync(feature, stage, declared);
     }
 
     private static void Replace(AkkaConfigurationBuilder akka, NodePlan plan)

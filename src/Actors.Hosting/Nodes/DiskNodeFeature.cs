@@ -33,7 +33,7 @@ internal class DiskNodeFeature(NodeSettings settings) : NodeFeature
     ];
 
     /// <summary>This feature, and those that every node with a disk has.</summary>
-    public IEnumerable<NodeFeature> WithParts() =>
+    public IReadOnlyList<NodeFeature> WithParts() =>
         [this, new BackupFeature(settings), new BroadcastFeature(), new CatalogFeature(), new PeerFeature(), new WatchdogFeature()];
 
     public override void Configure(AkkaConfigurationBuilder akka)

@@ -13,9 +13,11 @@ public sealed class HealthRouteTests
     public async Task A_process_without_its_cluster_is_live_but_not_ready_and_tells_no_reason()
     {
         await using var app = new DiaryApp("Production", DiaryApp.SeedsAt(Ports.Free(1)), builder => builder.AddActors("diary"));
+        app.Web.MapPost("/healthz/{action}", (string action) => action);
         await app.StartAsync();
 
         Assert.Equal("503 Unhealthy", await GetAsync(app, "/healthz/ready"));
+        Assert.Equal("503 Unhealthy", await GetAsync(app, "/healthz/ready/"));
         Assert.Equal("200 Healthy", await GetAsync(app, "/healthz/live"));
     }
 

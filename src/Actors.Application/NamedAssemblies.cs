@@ -69,7 +69,7 @@ internal sealed class NamedAssemblies
         }
     }
 
-    private static IEnumerable<Type> TypesOf(Assembly assembly)
+    public static IEnumerable<Type> TypesOf(Assembly assembly)
     {
         try
         {

@@ -23,6 +23,7 @@ internal sealed class ClientPeers : IPeers, IClosedPeers, INodeNetwork
     private readonly Senders _receivers;
     private readonly ConnectionTls? _tls;
     private readonly Jobs _jobs;
+    private readonly NodePlatform _platform;
     private Func<NodeId, string?> _doorOf = _ => null;
     private volatile Ending? _ending;
 
@@ -30,6 +31,7 @@ internal sealed class ClientPeers : IPeers, IClosedPeers, INodeNetwork
     public ClientPeers(ExtendedActorSystem system, ConnectionTls? tls, Jobs jobs)
     {
         (_provider, _receivers, _tls, _jobs) = (system.Provider, new Senders(system, null), tls, jobs);
+        _platform = NodePlatform.Of(system);
         jobs.Repeat("close the connections to silent nodes", TimeSpan.FromSeconds(1), _ =>
         {
             foreach (var connection in _connections.Values)
@@ -104,7 +106,7 @@ internal sealed class ClientPeers : IPeers, IClosedPeers, INodeNetwork
     {
         try
         {
-            var why = await connection.RunAsync(_tls, stop).ConfigureAwait(false);
+            var why = await connection.RunAsync(_platform, _tls, stop).ConfigureAwait(false);
 
             // The line stays with one address, so that it does not change at each try.
             var wasDone = id != _id && connection.HasAnswered;

@@ -4,6 +4,7 @@ using Actors.Hosting.Connections;
 using Actors.Hosting.Platform;
 using Actors.Wire;
 using Akka.Actor;
+using Akka.Event;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 
@@ -21,22 +22,22 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
 
     private readonly List<ByteString> _early = [first];     // also the lock
     private readonly TaskCompletionSource<string> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile StreamAssociation? _open;
+    private volatile AssociationHandle? _open;
     private int _silence;
     private int _earlyBytes;
 
     public bool HasAnswered { get; private set; }
 
     /// <summary>Opens the connection, and returns the reason when it has ended.</summary>
-    public async Task<string> RunAsync(ConnectionTls? tls, CancellationToken stop)
+    public async Task<string> RunAsync(NodePlatform platform, ConnectionTls? tls, CancellationToken stop)
     {
-        using var socket = PeerSocket.Create();
+        using var ended = new CancellationTokenSource();
         using var stopping = stop.Register(() => _end.TrySetResult("the client node has stopped"));
-        var opening = OpenAsync(socket, tls);
+        var opening = OpenAsync(platform.ConnectAsync?.Invoke(address, ended.Token) ?? ConnectAsync(tls, ended.Token));
         var why = await _end.Task.ConfigureAwait(false);
-        Close(socket);
+        await ended.CancelAsync().ConfigureAwait(false);
         await opening.ConfigureAwait(false);
-        _open?.Close();
+        _open?.Disassociate(why, NoLogger.Instance);
         return why;
     }
 
@@ -96,16 +97,23 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
         socket.Close();
     }
 
-    private async Task OpenAsync(Socket socket, ConnectionTls? tls)
+    private async Task<AssociationHandle> ConnectAsync(ConnectionTls? tls, CancellationToken ended)
+    {
+        var socket = PeerSocket.Create();
+        ended.Register(() => Close(socket));
+        var host = address.Host.Trim('[', ']');
+        await socket.ConnectAsync(host, address.Port, ended).ConfigureAwait(false);
+        Stream stream = new NetworkStream(socket);
+        if (tls is not null)
+            stream = await tls.ConnectAsync(stream, host, ended).ConfigureAwait(false);
+        return new StreamAssociation(Address.AllSystems, Address.AllSystems, stream, MaxFrameBytes);
+    }
+
+    private async Task OpenAsync(Task<AssociationHandle> connecting)
     {
         try
         {
-            var host = address.Host.Trim('[', ']');
-            await socket.ConnectAsync(host, address.Port).ConfigureAwait(false);
-            Stream stream = new NetworkStream(socket);
-            if (tls is not null)
-                stream = await tls.ConnectAsync(stream, host, default).ConfigureAwait(false);
-            var open = new StreamAssociation(Address.AllSystems, Address.AllSystems, stream, MaxFrameBytes);
+            var open = await connecting.ConfigureAwait(false);
             open.ReadHandlerSource.SetResult(this);
             lock (_early)
             {
@@ -114,7 +122,7 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
                 _open = open;
             }
         }
-        catch (Exception e) when (e is AuthenticationException || OutgoingConnection.IsEnd(e))
+        catch (Exception e) when (e is AuthenticationException or OperationCanceledException || OutgoingConnection.IsEnd(e))
         {
             _end.TrySetResult(e.Message);
         }

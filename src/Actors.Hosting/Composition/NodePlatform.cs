@@ -2,11 +2,12 @@ using System.Net.Sockets;
 using Actors.Hosting.Platform;
 using Actors.Timing;
 using Akka.Actor;
+using Akka.Remote.Transport;
 
 namespace Actors.Hosting;
 
 /// <summary>The store, the network and the boot clock of a node. A host's service of this type replaces the machine's own.</summary>
-internal sealed record NodePlatform
+internal record NodePlatform
 {
     public static readonly NodePlatform Machine = new();
 
@@ -14,6 +15,9 @@ internal sealed record NodePlatform
 
     /// <summary>The name of a class that stands in for the transport of Akka.Remote; null for TCP.</summary>
     public string? Transport { get; init; }
+
+    /// <summary>Opens a client node's connection in place of a socket; null for TCP.</summary>
+    public Func<NodeAddress, CancellationToken, Task<AssociationHandle>>? ConnectAsync { get; init; }
 
     /// <summary>True when a port refuses a connection within a timeout.</summary>
     public Func<Address, TimeSpan, Task<bool>> IsRefusedAsync { get; init; } = RefusesSocketAsync;

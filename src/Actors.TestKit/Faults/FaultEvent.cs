@@ -68,6 +68,15 @@ public enum FaultKind
 
     /// <summary>An operator makes the target write a backup.</summary>
     Backup,
+
+    /// <summary>The machine loses its power. Unlike a killed process, it loses unsynced writes, and resets no connection.</summary>
+    PowerLoss,
+
+    /// <summary>The process is asked to stop, and starts again at the end.</summary>
+    GracefulShutdown,
+
+    /// <summary>The thread pool of the process takes no work. Its other threads go on.</summary>
+    BlockedPool,
 }
 
 /// <summary>An event in a run that a fault waits for. The run reports it with <see cref="Simulation.Moment"/>.</summary>

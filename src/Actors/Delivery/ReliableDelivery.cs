@@ -18,19 +18,25 @@ public sealed class ReliableDelivery
     private readonly DeliveryEnvironment _environment;
 
     /// <summary>Links that keep unsettled messages in memory only.</summary>
-    public ReliableDelivery(ActorSystem system)
+    public ReliableDelivery(ActorSystem system) : this(system, store: null, SystemClock.Instance)
+    {
+    }
+
+    /// <summary>Links with a durable outbox and inbox in <paramref name="store"/>. Nothing else may write to that store.</summary>
+    public ReliableDelivery(ActorSystem system, IStore store)
+        : this(system, store ?? throw new ArgumentNullException(nameof(store)), SystemClock.Instance)
+    {
+    }
+
+    internal ReliableDelivery(ActorSystem system, IStore? store, IClock clock)
     {
         ArgumentNullException.ThrowIfNull(system);
         _system = system;
         RefusedPeers.Survive(system);
-        _environment = new DeliveryEnvironment(new SystemPeers((ExtendedActorSystem)system), SystemClock.Instance, new CryptoRandom());
-    }
-
-    /// <summary>Links with a durable outbox and inbox in <paramref name="store"/>. Nothing else may write to that store.</summary>
-    public ReliableDelivery(ActorSystem system, IStore store) : this(system)
-    {
-        ArgumentNullException.ThrowIfNull(store);
-        var writer = system.ActorOf(StoreWriter.Props(store, SystemClock.Instance).WithDispatcher(ActorsConfig.StoreDispatcher));
+        _environment = new DeliveryEnvironment(new SystemPeers((ExtendedActorSystem)system), clock, new CryptoRandom());
+        if (store is null)
+            return;
+        var writer = system.ActorOf(StoreWriter.Props(store, clock).WithDispatcher(ActorsConfig.StoreDispatcher));
         _environment = _environment with { Store = new DeliveryStore(store, writer) };
     }
 

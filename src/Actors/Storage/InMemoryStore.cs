@@ -43,6 +43,9 @@ public sealed class InMemoryStore : IStore
     {
     }
 
+    /// <summary>A store with the present content. It shares the memory, and no later write.</summary>
+    internal InMemoryStore Copy() => new() { _tables = _tables };
+
     private static void Apply(WriteSet.Operation operation, ImmutableSortedSet<Pair>.Builder pairs)
     {
         switch (operation.Kind)

@@ -66,7 +66,12 @@ public class FaultPlanTests
 
     [Fact]
     public void Kinds_that_need_support_from_the_run_are_drawn_only_when_they_are_named() =>
-        Assert.Equal([FaultKind.HandOver, FaultKind.Removal, FaultKind.RollingRestart, FaultKind.Backup], Enum.GetValues<FaultKind>().Except(new FaultMix { Nodes = Five }.Kinds));
+        Assert.Equal(
+            [
+                FaultKind.HandOver, FaultKind.Removal, FaultKind.RollingRestart, FaultKind.Backup,
+                FaultKind.PowerLoss, FaultKind.GracefulShutdown, FaultKind.BlockedPool,
+            ],
+            Enum.GetValues<FaultKind>().Except(new FaultMix { Nodes = Five }.Kinds));
 
     [Fact]
     public void Every_kind_of_event_takes_effect_and_ends()

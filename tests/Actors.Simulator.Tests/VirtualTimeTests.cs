@@ -1,0 +1,152 @@
+using System.Net;
+using Actors.SimulatedBank;
+using Actors.TestKit;
+using Actors.Typed;
+using AppNamespace;
+
+namespace Actors.Simulator.Tests;
+
+[Gate]
+public sealed class VirtualTimeTests
+{
+    private static readonly SimulateOptions Once = new() { Seeds = 1, Time = SimulatedTime.Virtual };
+
+    [Fact]
+    public Task The_template_keeps_its_carts_under_faults() => Simulate.ApplicationAsync<Cart>(Scenarios.CartsAsync, Swept(25));
+
+    [Fact]
+    public Task The_swarm_of_applications_keeps_its_properties() =>
+        Simulate.ApplicationAsync<Ledger>(ApplicationSwarm.RunAsync, Swept(100) with { Arguments = [ApplicationSwarm.Shape] });
+
+    [Fact]
+    public async Task A_failure_names_its_seed_its_fewest_faults_and_the_logs_of_all_nodes()
+    {
+        var failure = await FailAsync(Scenarios.HoldsAsync, Once with { Seeds = 20, Arguments = ["--Bug=timer"] });
+
+        Assert.StartsWith($"Seed {failure.Seed} fails, also in a new process.", failure.Message);
+        Assert.Matches($@"(?s)""held"".*It has 1 of its 3 drawn faults.*ACTORS_SEED={failure.Seed} ACTORS_FAULTS=\d\.", failure.Message);
+        Assert.Single(failure.Log, line => line.Contains(" fault "));
+        Assert.All(["n1.1", "n2.1", "n3.1"], process => Assert.Contains(failure.Log, line => line.Contains($"{process}  Information")));
+    }
+
+    [LongTheory]
+    [InlineData("repeat")]
+    [InlineData("early")]
+    [InlineData("saga")]
+    [InlineData("timer")]
+    public async Task The_default_seeds_find_a_planted_bug_and_pass_without_it(string bug)
+    {
+        Func<SimulatedCluster, Task> test = bug switch
+        {
+            "saga" => Scenarios.TransfersAsync,
+            "timer" => Scenarios.HoldsAsync,
+            _ => Scenarios.DepositsAsync,
+        };
+        var options = new SimulateOptions { Time = SimulatedTime.Virtual };
+
+        Assert.Contains("Assert.", (await FailAsync(test, options with { Arguments = [$"--Bug={bug}"] })).Message);
+        await Simulate.ApplicationAsync<Wallet>(test, options);
+    }
+
+    [Fact]
+    public async Task Clocks_random_numbers_hash_codes_and_threads_repeat_in_a_new_process()
+    {
+        var job = JobOf("all") with { IsInspected = true };
+
+        var other = await ChildProcess.RunAsync(job with { Seed = 2 });
+        var first = await ChildProcess.RunAsync(job);
+        var second = await ChildProcess.RunAsync(job, needsNewProcess: true);
+
+        Assert.Null(first.Failure);
+        Assert.Equal(first.Hash, second.Hash);
+        Assert.Equal(Seen(first), Seen(second));
+        Assert.NotEqual(Seen(first), Seen(other));
+
+        static string Seen(SeedResult result) => result.Log.Last(line => line.Contains(" test "));
+    }
+
+    [Theory]
+    [InlineData("http", "n1.1 calls 127.0.0.1 in Actors.SimulatedBank.Careless.DoAsync")]
+    [InlineData("socket", "n1.1 opens a socket in Actors.SimulatedBank.Careless.DoAsync")]
+    [InlineData("file", "careless.txt in Actors.SimulatedBank.Careless.DoAsync")]
+    [InlineData("native", "a native thread starts work in Actors.SimulatedBank.Careless.OnNativeThread")]
+    public async Task A_way_out_of_the_simulation_fails_the_run_and_names_the_method(string deed, string line) =>
+        Assert.Contains($"{line}: replace that service with a fake", (await ChildProcess.RunAsync(JobOf(deed))).Failure);
+
+    [Fact]
+    public async Task A_run_that_depends_on_a_static_field_is_reported_with_that_field()
+    {
+        var failure = await FailAsync(Scenarios.CarelessAsync, Once with { Arguments = ["static"] });
+
+        Assert.Matches("(?s)^Seed 1 passes, but does not repeat.*the static Actors.SimulatedBank.Careless.Calls:", failure.Message);
+    }
+
+    [Fact]
+    public Task A_fake_replaces_a_service_and_an_exit_restarts_only_its_node() => Simulate.ApplicationAsync<Wallet>(static async cluster =>
+    {
+        cluster.ConfigureServices = services =>
+            services.ConfigureHttpClientDefaults(http => http.ConfigurePrimaryHttpMessageHandler(() => new FakeSite()));
+        await cluster.StartAsync(faults: 0);
+
+        Assert.Equal("fake", await cluster.Http.GetStringAsync("/careless/http"));
+        Assert.Equal(HttpStatusCode.BadGateway, (await cluster.Nodes[1].Http.GetAsync("/careless/exit")).StatusCode);
+        await cluster.HealAsync();
+        Assert.Equal([1, 2, 1], cluster.Nodes.Select(node => node.Starts));
+    }, Once);
+
+    [Fact]
+    public Task Days_pass_until_the_timer_of_an_entity_fires_and_no_node_notices() => Simulate.ApplicationAsync<Wallet>(HoldForDaysAsync, Once);
+
+    [Fact]
+    public Task A_worker_with_its_own_Akka_and_a_client_node_reach_a_deadline_through_a_restart() =>
+        Simulate.ApplicationAsync<Wallet>(WorkerAsync, Once with { Arguments = ["--Shape=worker"] });
+
+    private static async Task HoldForDaysAsync(SimulatedCluster cluster)
+    {
+        await cluster.StartAsync(faults: 0);
+        await cluster.Http.PostAsync($"/holds/long?seconds={2 * TimeSpan.SecondsPerDay}", content: null);
+        var start = DateTime.UtcNow;
+
+        await Task.Delay(TimeSpan.FromDays(2, seconds: -2));
+        Assert.Equal(start.AddDays(2).AddSeconds(-2), DateTime.UtcNow);
+        Assert.Equal("held", await cluster.Http.GetStringAsync("/holds/long"));
+        await Task.Delay(TimeSpan.FromSeconds(3));
+
+        Assert.Equal("done", await cluster.Http.GetStringAsync("/holds/long"));
+        Assert.All(cluster.Nodes, node => Assert.Equal(1, node.Starts));
+    }
+
+    private static async Task WorkerAsync(SimulatedCluster cluster)
+    {
+        await cluster.StartAsync(faults: 0, clientNodes: 1);
+        var client = cluster.Nodes.Single(node => node.IsClient);
+        Assert.Equal(1, await client.CallAsync(all => all.GetRequiredService<Entities<Wallet>>()["a"].Ask(new Deposit(Guid.CreateVersion7()))));
+        await SubmitAsync(days: 1);
+        await cluster.InjectAsync(FaultKind.GracefulShutdown, TimeSpan.FromSeconds(1), cluster.Nodes[0]);
+
+        await Task.Delay(TimeSpan.FromHours(23));
+        Assert.Equal(0, await SubmitAsync(days: 0));
+        await Task.Delay(TimeSpan.FromHours(1));
+        Assert.Equal(1, await SubmitAsync(days: 0));
+
+        Task<long> SubmitAsync(int days) => client.CallAsync(all => all.GetRequiredService<TypedGroup<int, long>>().SubmitAsync(days));
+    }
+
+    private static SimulateOptions Swept(int count)
+    {
+        var seeds = SeedsAttribute.Swept(count);
+        return Once with { FirstSeed = seeds[0], Seeds = seeds.Count };
+    }
+
+    private static SeedJob JobOf(string deed) =>
+        SeedJob.Of(typeof(Wallet).Assembly, Scenarios.CarelessAsync, Once with { Arguments = [deed] }) with { Seed = 1 };
+
+    private static Task<SeedFailedException> FailAsync(Func<SimulatedCluster, Task> test, SimulateOptions options) =>
+        Assert.ThrowsAsync<SeedFailedException>(() => Simulate.ApplicationAsync<Wallet>(test, options));
+
+    private sealed class FakeSite : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            Task.FromResult(new HttpResponseMessage { Content = new StringContent("fake") });
+    }
+}

@@ -1,0 +1,147 @@
+using Actors.Broadcast;
+using Actors.Replication.Operations;
+using Actors.Simulator;
+using Actors.TestKit;
+using Actors.Typed;
+using Akka.Actor;
+
+namespace Actors.SimulatedBank;
+
+/// <summary>The swarm <c>application</c>: entities, a projection and broadcast on up to five members, which join and leave.</summary>
+public sealed class ApplicationSwarm
+{
+    public const string Shape = "--Shape=swarm";
+
+    private const string Serves = "Every Node Serves Soon";
+
+    private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(10);
+    private static readonly string[] Ids = ["a", "b", "c", "d", "e", "f"];
+
+    private readonly SimulatedCluster _cluster;
+    private readonly Witness _witness;
+    private readonly Random _random;
+    private readonly bool _isOrderly;
+    private int _numbers;
+
+    private ApplicationSwarm(SimulatedCluster cluster)
+    {
+        _cluster = cluster;
+        _witness = new Witness(cluster.Log);
+        _random = cluster.Random;
+        _isOrderly = _random.Next(5) == 0;
+        cluster.ConfigureServices = services => services.AddSingleton(_witness);
+        cluster.FaultKinds = _isOrderly
+            ? [FaultKind.RollingRestart]
+            : [.. cluster.FaultKinds, FaultKind.Partition, FaultKind.DiskStall, FaultKind.BlockedPool];
+    }
+
+    public static async Task RunAsync(SimulatedCluster cluster)
+    {
+        var swarm = new ApplicationSwarm(cluster);
+        await swarm.LoadAsync();
+        await swarm.RecoverAsync();
+        await swarm.CompareAsync();
+        if (swarm._witness.Violation is { } violation)
+            throw violation;
+    }
+
+    private static Task<(BroadcastResult, MessageId)> BroadcastAsync(SimulatedNode node, int number) => node.CallAsync(services =>
+        services.GetRequiredService<IBroadcast>().Group(NewsListener.Group).BroadcastAsync(BitConverter.GetBytes(number)));
+
+    private async Task LoadAsync()
+    {
+        var faults = _isOrderly ? 1 : _random.Next(2, 5);
+        await _cluster.StartAsync(faults, nodes: _random.Next(6) == 0 ? 4 : 3);
+        var changes = _random.Next(3) == 0 ? ChangeNodesAsync() : Task.CompletedTask;
+        for (; _cluster.HasFaults || !changes.IsCompleted; await Task.Delay(_random.Next(_isOrderly ? 150 : 400)))
+        {
+            var id = _random.GetItems(Ids, 1)[0];
+            for (var burst = _random.Next(1, 4); burst > 0; burst--)
+                _ = UseAsync(_cluster.Nodes[_random.Next(_cluster.Nodes.Count)], id);
+        }
+
+        await changes;
+    }
+
+    private async Task ChangeNodesAsync()
+    {
+        await Task.Delay(_random.Next(5_000));
+        var added = _cluster.AddNode(isClient: _random.Next(3) == 0);
+        if (_isOrderly || _random.Next(2) == 0)
+            return;
+        await Task.Delay(_random.Next(5_000));
+        await _cluster.RemoveNodeAsync(added.IsClient ? added : _cluster.Nodes[_random.Next(_cluster.Nodes.Count)]);
+    }
+
+    private async Task UseAsync(SimulatedNode node, string id)
+    {
+        try
+        {
+            if (!node.IsRunning)
+                return;
+            if (!node.IsClient && _random.Next(8) == 0)
+                await BroadcastAsync(node, ++_numbers);
+            else
+                await AskAsync(node, id, _random.Next(3) == 0 ? new GetEntries() : new Append(++_numbers), repeats: _random.Next(2) == 0);
+        }
+        catch (EntityFailedException e)
+        {
+            // An entity fails each ask that is left in its mailbox or its stash.
+            _witness.Require(!_isOrderly, "An Orderly Stop Answers", e.Message);
+        }
+        catch (Exception e)
+        {
+            var isDocumented = e is NodeDownException or AskTimeoutException or OperationFailedException;
+            _witness.Require(isDocumented || !node.IsRunning, "Calls Fail As Documented", $"{e}");
+        }
+    }
+
+    private Task<int[]> AskAsync(SimulatedNode node, string id, IRequest<Entries> request, bool repeats = true) =>
+        _witness.CheckAsync(id, request, () => node.CallAsync(services =>
+        {
+            var entity = services.GetRequiredService<Entities<Ledger>>()[id];
+            return repeats ? entity.AskRepeating(request) : entity.Ask(request);
+        }));
+
+    // A process that a fault has evicted may learn of that only now.
+    private async Task RecoverAsync()
+    {
+        _cluster.Log("the faults have ended");
+        var starts = _cluster.Nodes.ToDictionary(node => node, node => node.Starts);
+        var since = DateTime.UtcNow;
+        await _cluster.HealAsync();
+        await Task.WhenAll(_cluster.Nodes.Select(node => _cluster.EventuallyAsync(
+            () => Task.WhenAll(Ids.Select(id => AskAsync(node, id, new Append(++_numbers)))), TimeSpan.FromMinutes(1))));
+        var time = DateTime.UtcNow - since;
+        _cluster.Log($"all nodes serve after {time.TotalSeconds:F1} s");
+        _witness.Require(time <= RecoveryTime, Serves, $"it takes {time.TotalSeconds:F1} s");
+        foreach (var node in _cluster.Nodes)
+        {
+            _witness.Require(node.Starts <= starts[node] + 1, Serves, $"{node} needs {node.Starts - starts[node]} starts");
+            starts[node] = node.Starts;
+        }
+
+        await Task.Delay(RecoveryTime);
+        foreach (var node in _cluster.Nodes)
+            _witness.Require(node.IsRunning && node.Starts == starts[node], "No Healthy Node Is Evicted", $"{node} has ended");
+    }
+
+    private async Task CompareAsync()
+    {
+        if (_witness.Violation is not null)
+            return;
+        var nodes = _cluster.Nodes.Where(node => !node.IsClient).ToList();
+        var last = ++_numbers;
+        (await BroadcastAsync(nodes[0], last)).EnsureSuccess();
+        await _cluster.EventuallyAsync(async () =>
+        {
+            var events = (await Task.WhenAll(Ids.Select(id => AskAsync(nodes[0], id, new GetEntries())))).Sum(numbers => numbers.Length);
+            var counted = await nodes[0].CallAsync(all => all.GetRequiredService<TypedGroup<Append, long>>().QueryAsync(new AllEntries()));
+            if (counted != events)
+                throw new PropertyException("Each Event Counts Once", $"the projection has {counted} of {events} events");
+            if (nodes.Find(node => !_witness.Heard[$"{node}.{node.Starts}"].Contains(last)) is { } deaf)
+                throw new PropertyException("Every Node Hears", $"{deaf} lacks the last broadcast");
+        });
+        _witness.CheckOrderOfBroadcasts();
+    }
+}

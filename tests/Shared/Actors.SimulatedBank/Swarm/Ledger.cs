@@ -1,0 +1,75 @@
+using Actors.Broadcast;
+using Actors.Persistence.Projections;
+using Actors.Simulator;
+using Actors.Typed;
+using Akka.Actor;
+using Akka.Persistence;
+using Akka.Persistence.Query;
+
+namespace Actors.SimulatedBank;
+
+/// <summary>Appends a number, once. The reply has all numbers.</summary>
+[Name("append")] public sealed record Append(int Number) : IRequest<Entries>;
+[Name("get-entries")] public sealed record GetEntries : IRequest<Entries>;
+[Name("entries")] public sealed record Entries(int[] Numbers);
+
+public sealed record AllEntries : IQuery<long>;
+
+/// <summary>The entity of the swarm. It tells the <see cref="Witness"/> what it does.</summary>
+public sealed class Ledger : ReceivePersistentActor
+{
+    private readonly List<int> _numbers = [];
+
+    public Ledger(string id, Witness witness, SimulatedNode node)
+    {
+        PersistenceId = id;
+        var instance = $"{Self.Path.Uid}/{GetHashCode()} on {node}.{node.Starts}";
+        Recover<Append>(append => _numbers.Add(append.Number));
+        Command<IRequest<Entries>>(request =>
+        {
+            witness.OnCommand(id, instance);
+            if (request is Append append && !_numbers.Contains(append.Number))
+                Persist(append, Apply);
+            else
+                Reply();
+        });
+    }
+
+    public override string PersistenceId { get; }
+
+    private void Apply(Append append)
+    {
+        _numbers.Add(append.Number);
+        Reply();
+    }
+
+    private void Reply() => Sender.Tell(new Entries([.. _numbers]));
+}
+
+public sealed class EntryCount : StateMachine<Append, long>, IProjection<Append>, IAnswers<AllEntries, long>
+{
+    protected override bool RunsOnce => true;
+
+    public Append? CommandOf(EventEnvelope envelope) => envelope.Event as Append;
+
+    public long Answer(AllEntries query) => Counter("entries").Value;
+
+    protected override long Apply(Append command) => Counter("entries").Add(1);
+}
+
+internal sealed class NewsListener(IServiceProvider services, Witness witness, SimulatedNode node) : BackgroundService
+{
+    public const string Group = "news";
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        if (node.IsClient)
+            return;
+        var heard = witness.Heard[$"{node}.{node.Starts}"] = [];
+        await foreach (var item in services.GetRequiredService<IBroadcast>().Group(Group).SubscribeAsync(cancellation: stoppingToken))
+        {
+            if (item.Missed == 0)
+                heard.Add(BitConverter.ToInt32(item.Payload.Span));
+        }
+    }
+}

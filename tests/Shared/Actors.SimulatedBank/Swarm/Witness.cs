@@ -1,0 +1,56 @@
+namespace Actors.SimulatedBank;
+
+/// <summary>A property of the swarm does not hold.</summary>
+public sealed class PropertyException(string property, string detail) : Exception($"[{property}] {detail}");
+
+/// <summary>Sees all nodes and all clients of the swarm, and keeps the first property that breaks.</summary>
+public sealed class Witness(Action<string> log)
+{
+    private const string Linearizable = "Entities Are Linearizable";
+
+    private readonly Dictionary<string, List<string>> _instances = [];
+    private readonly Dictionary<string, int[]> _longest = [];
+
+    public PropertyException? Violation { get; private set; }
+
+    /// <summary>The broadcast messages, by the name of the process.</summary>
+    public Dictionary<string, List<int>> Heard { get; } = [];
+
+    public void Require(bool holds, string property, string detail)
+    {
+        if (holds || Violation is not null)
+            return;
+        Violation = new PropertyException(property, detail);
+        log(Violation.Message);
+    }
+
+    public void OnCommand(string entity, string instance)
+    {
+        var all = _instances.GetValueOrDefault(entity) ?? (_instances[entity] = []);
+        if (!all.Contains(instance))
+            all.Add(instance);
+        Require(all[^1] == instance, "No Entity Runs Twice", $"{entity}: {instance} takes a command after {all[^1]}");
+    }
+
+    /// <summary>A list that only grows is linearizable if each reply extends all replies from before its request.</summary>
+    public async Task<int[]> CheckAsync(string entity, IRequest<Entries> request, Func<Task<Entries>> ask)
+    {
+        var before = _longest.GetValueOrDefault(entity, []);
+        var reply = (await ask()).Numbers;
+        var longest = _longest.GetValueOrDefault(entity, []);
+        var detail = $"{entity} answers {request} with [{string.Join(' ', reply)}] after [{string.Join(' ', longest)}]";
+        Require(reply.StartsWith(before) && (reply.StartsWith(longest) || longest.StartsWith(reply)), Linearizable, detail);
+        Require(request is not Append append || reply.Count(append.Number) == 1, Linearizable, detail);
+        _longest[entity] = reply.Length > longest.Length ? reply : longest;
+        return reply;
+    }
+
+    public void CheckOrderOfBroadcasts()
+    {
+        foreach (var (one, other) in Heard.SelectMany(_ => Heard, (one, other) => (one, other)))
+        {
+            var isSame = one.Value.Where(other.Value.Contains).SequenceEqual(other.Value.Intersect(one.Value));
+            Require(isSame, "Total Order", $"{one.Key} and {other.Key} deliver in different orders, or twice");
+        }
+    }
+}

@@ -224,7 +224,8 @@ internal sealed class ClusterSwarm
         if (_simulation.Failures.FirstOrDefault(each => !IsExpected(each.Exception.GetBaseException())) is { } thrown)
             _simulation.Fail("No Actor Throws", $"{thrown}");
 
-        static bool IsExpected(Exception e) => e is Storage.StoreFailedException or Broadcast.EarlierLifeException;
+        static bool IsExpected(Exception e) =>
+            e is Storage.StoreFailedException or Broadcast.EarlierLifeException or Broadcast.OrderRefusedException;
     }
 
     private void RequireWhole()

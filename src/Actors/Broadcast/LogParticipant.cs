@@ -154,7 +154,7 @@ internal sealed class LogParticipant : Participant
                 Timers.StartSingleTimer(OrderAgain.Instance, OrderAgain.Instance, Settings.MinRetransmit);
                 break;
             default:
-                throw new InvalidOperationException($"the log refuses {count} messages of {Id}: {m.Why}");
+                throw new OrderRefusedException($"the log refuses {count} messages of {Id}: {m.Why}");
         }
     }
 
@@ -288,3 +288,6 @@ internal sealed class LogParticipant : Participant
         public static readonly OrderAgain Instance = new();
     }
 }
+
+/// <summary>The log refuses a participant, as after a second process has used its node's name. The participant restarts.</summary>
+internal sealed class OrderRefusedException(string why) : Exception($"{why}; this participant restarts with a higher incarnation");

@@ -27,6 +27,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     [InlineData("Actors.Hosting", "lib/net10.0/Actors.Hosting.xml")]
     [InlineData("Actors.Hosting.Http", "lib/net10.0/Actors.Hosting.Http.xml")]
     [InlineData("Actors.Persistence", "lib/net10.0/Actors.Persistence.xml")]
+    [InlineData("Actors.Simulator", "lib/net10.0/Actors.Simulator.xml")]
     [InlineData("Actors.TestKit", "lib/net10.0/Actors.TestKit.xml")]
     [InlineData("Actors.Node", "tools/net10.0/any/config/primary-backup.conf")]
     public void A_package_has_its_description_icon_symbols_and_a_README_without_relative_links(string name, string content)

@@ -19,7 +19,8 @@ internal static class ProcessReports
     {
         var journal = IJournalFeature.Of(system);
         var member = journal is null ? null : await journal.ReportMemberAsync(system).ConfigureAwait(false);
-        return new ProcessReport(Usage(), IsClient: NodePlan.Of(system).Kind is NodeKind.Client, member)
+        var usage = NodePlatform.Of(system).HasRealTime ? Usage() : new ProcessUsage(0, 0, 0);
+        return new ProcessReport(usage, IsClient: NodePlan.Of(system).Kind is NodeKind.Client, member)
         {
             Sql = journal?.ReportSql(system),
         };

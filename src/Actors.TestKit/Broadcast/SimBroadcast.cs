@@ -193,7 +193,11 @@ public sealed class SimBroadcastOptions
     public SimulationOptions Apply(SimulationOptions? options = null) => (options ?? new SimulationOptions()) with
     {
         Config = ActorsConfig.Default,
-        FailOn = [typeof(InvariantViolation), typeof(InvalidOperationException), typeof(NullReferenceException), typeof(ArgumentException), typeof(KeyNotFoundException)],
+        FailOn =
+        [
+            typeof(InvariantViolation), typeof(InvalidOperationException), typeof(NullReferenceException), typeof(ArgumentException),
+            typeof(KeyNotFoundException), typeof(OrderRefusedException),
+        ],
         Codec = message =>
         {
             switch (message)

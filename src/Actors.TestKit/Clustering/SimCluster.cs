@@ -16,6 +16,7 @@ internal sealed class SimCluster : IDisposable
     public SimCluster(long seed, SimSettings settings, SimulationOptions? options = null)
     {
         var shipped = new SimBroadcastOptions().Apply(options);
+        shipped = shipped with { FailOn = [.. shipped.FailOn.Except([typeof(Broadcast.OrderRefusedException)])] };      // twins cause it
         Simulation = new Simulation(seed, shipped with { Codec = message => shipped.Codec!(AsSent(message)) });
         Settings = settings;
     }

@@ -13,6 +13,12 @@ Swarm[] swarms = [.. NetworkSwarm.WithOthers, ProjectionSwarm.Swarm, FailoverSwa
 while (Console.ReadLine() is { } line)
 {
     var job = JsonSerializer.Deserialize<Job>(line)!;
+    if (job.Protocol is ApplicationSeeds.Protocol)
+    {
+        answers.WriteLine(JsonSerializer.Serialize(await ApplicationSeeds.SearchAsync(job)));
+        continue;
+    }
+
     mistake.Value = job.Mistake;
     var swarm = swarms.FirstOrDefault(known => known.Protocol == job.Protocol)
         ?? throw new ArgumentException($"there is no protocol '{job.Protocol}'");

@@ -7,7 +7,7 @@ internal sealed class Workshop : IDisposable
 {
     private const string Project = "tests/Museum/Actors.Museum.Runner";
 
-    private static readonly string[] Copied = ["src", "tests/Museum/Actors.Museum", Project];
+    private static readonly string[] Copied = ["src", "tests/Museum/Actors.Museum", "tests/Shared/Actors.SimulatedBank", Project];
 
     // The rules for shipped code do not bind mistakes. Without the checks, the build is also much shorter.
     private static readonly string[] Unchecked =

@@ -54,7 +54,7 @@ internal static class BankProgram
             .AddEntity<Ledger>("ledgers", shards: 8)
             .AddProjection<EntryCount>("entries")
             .ConfigureNode(node => node.AddBroadcast(NewsListener.Group, group => group with { AllNodes = true, Spec = total })));
-        builder.Services.AddHostedService<NewsListener>();
+        builder.Services.AddHostedService<NewsListener>().AddHostedService<JoinListener>();
         return builder.Build();
     }
 }

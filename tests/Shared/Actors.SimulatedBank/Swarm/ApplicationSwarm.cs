@@ -52,7 +52,12 @@ public sealed class ApplicationSwarm
     {
         var faults = _isOrderly ? 1 : _random.Next(2, 5);
         await _cluster.StartAsync(faults, nodes: _random.Next(6) == 0 ? 4 : 3);
-        var changes = _random.Next(3) == 0 ? ChangeNodesAsync() : Task.CompletedTask;
+        var changes = _random.Next(3) switch
+        {
+            0 => ChangeNodesAsync(),
+            1 when !_isOrderly => InterruptJoinAsync(),
+            _ => Task.CompletedTask,
+        };
         for (; _cluster.HasFaults || !changes.IsCompleted; await Task.Delay(_random.Next(_isOrderly ? 150 : 400)))
         {
             var id = _random.GetItems(Ids, 1)[0];
@@ -71,6 +76,19 @@ public sealed class ApplicationSwarm
             return;
         await Task.Delay(_random.Next(5_000));
         await _cluster.RemoveNodeAsync(added.IsClient ? added : _cluster.Nodes[_random.Next(_cluster.Nodes.Count)]);
+    }
+
+    // At first, only the member that has welcomed a newcomer knows of it.
+    private async Task InterruptJoinAsync()
+    {
+        var nodes = _cluster.Nodes.ToArray();
+        _random.Shuffle(nodes);
+        var welcomed = new TaskCompletionSource();
+        _witness.OnJoin = () => welcomed.TrySetResult();
+        await _cluster.InjectAsync(FaultKind.Crash, TimeSpan.FromMilliseconds(_random.Next(4_000)), nodes[0]);
+        await welcomed.Task.WaitAsync(TimeSpan.FromMinutes(2));
+        var kind = _random.GetItems([FaultKind.Crash, FaultKind.PowerLoss, FaultKind.Isolate], 1)[0];
+        await _cluster.InjectAsync(kind, TimeSpan.FromMilliseconds(_random.Next(8_000)), nodes[1]);
     }
 
     private async Task UseAsync(SimulatedNode node, string id)

@@ -73,3 +73,13 @@ internal sealed class NewsListener(IServiceProvider services, Witness witness, S
         }
     }
 }
+
+internal sealed class JoinListener(ActorSystem system, Witness witness) : BackgroundService
+{
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (Akka.Cluster.Cluster.Get(system).State.Members.IsEmpty)
+            await Task.Delay(5, stoppingToken);
+        witness.OnJoin?.Invoke();
+    }
+}

@@ -1,7 +1,12 @@
 namespace Actors.SimulatedBank;
 
 /// <summary>A property of the swarm does not hold.</summary>
-public sealed class PropertyException(string property, string detail) : Exception($"[{property}] {detail}");
+public sealed class PropertyException(string property, string detail) : Exception($"[{property}] {detail}")
+{
+    /// <summary>The property in the text of such an exception, for a report; null for another exception.</summary>
+    public static string? PropertyIn(string text) =>
+        text.Split($"{nameof(PropertyException)}: [") is [_, var rest] ? rest.Split(']')[0] : null;
+}
 
 /// <summary>Sees all nodes and all clients of the swarm, and keeps the first property that breaks.</summary>
 public sealed class Witness(Action<string> log)
@@ -15,6 +20,9 @@ public sealed class Witness(Action<string> log)
 
     /// <summary>The broadcast messages, by the name of the process.</summary>
     public Dictionary<string, List<int>> Heard { get; } = [];
+
+    /// <summary>Called when a process becomes a member of an Akka cluster.</summary>
+    public Action? OnJoin { get; set; }
 
     public void Require(bool holds, string property, string detail)
     {

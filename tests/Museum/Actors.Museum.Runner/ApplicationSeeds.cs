@@ -1,0 +1,36 @@
+using System.Runtime.CompilerServices;
+using Actors.SimulatedBank;
+using Actors.Simulator;
+
+namespace Actors.Museum;
+
+/// <summary>Runs the swarm of applications. Its seeds run in a child process, which gets the mistake as an argument.</summary>
+internal static class ApplicationSeeds
+{
+    public const string Protocol = "application";
+
+    private static readonly StrongBox<string?> Mistake = new();
+
+    public static async Task<Finding> SearchAsync(Job job)
+    {
+        var options = new SimulateOptions { Arguments = [ApplicationSwarm.Shape, job.Mistake ?? "none"] };
+        var swarm = SeedJob.Of(typeof(ApplicationSwarm).Assembly, RunAsync, options);
+        for (var seed = (int)job.From; seed <= job.To; seed++)
+        {
+            var result = await ChildProcess.RunAsync(swarm with { Seed = seed });
+            if (result.IsCutShort)
+                return new Finding(null, seed, $"seed {seed} does not end");
+            if (result.Failure is { } failure)
+                return new Finding(PropertyException.PropertyIn(failure) ?? "The Run Finishes", seed);
+        }
+
+        return new Finding(null, job.To);
+    }
+
+    private static Task RunAsync(SimulatedCluster cluster)
+    {
+        Mistake.Value = cluster.Arguments[^1];
+        AppContext.SetData(Job.SwitchName, Mistake);
+        return ApplicationSwarm.RunAsync(cluster);
+    }
+}

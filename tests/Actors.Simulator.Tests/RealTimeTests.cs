@@ -8,7 +8,7 @@ public sealed class RealTimeTests
     private static readonly SimulateOptions Real = new() { Seeds = 1, Time = SimulatedTime.Real };
 
     [Fact]
-    public Task Three_hosts_in_this_process_keep_a_cart_through_a_cut_and_a_kill() => Simulate.ApplicationAsync<Cart>(static async cluster =>
+    public Task Three_hosts_in_one_process_keep_a_cart_through_a_cut_and_a_kill() => Simulate.ApplicationAsync<Cart>(static async cluster =>
     {
         await cluster.StartAsync(faults: 0);
         Assert.False(cluster.HasVirtualTime);

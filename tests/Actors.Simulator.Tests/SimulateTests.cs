@@ -14,7 +14,8 @@ public sealed class SimulateTests : IDisposable
     [Fact, Trait("Part", "checks")]
     public void The_public_types_are_the_approved_ones() => Approved.Require(
         "Actors.Simulator",
-        typeof(Simulate).Assembly.GeneratePublicApi(new() { IncludeAssemblyAttributes = false }).ReplaceLineEndings("\n").Trim().Split('\n'),
+        typeof(Simulate).Assembly.GeneratePublicApi(new() { IncludeAssemblyAttributes = false })
+            .ReplaceLineEndings("\n").Trim().Split('\n'),
         "Tests that were written against a release must still compile and run.");
 
     [Fact]
@@ -26,7 +27,7 @@ public sealed class SimulateTests : IDisposable
     }
 
     [Fact]
-    public void Any_list_of_ranges_gives_its_numbers() => Gen.Select(Gen.Int[0, int.MaxValue - 9], Gen.Int[0, 9]).Array[1, 4].Sample(ranges =>
+    public void Ranges_give_their_numbers() => Gen.Select(Gen.Int[0, int.MaxValue - 9], Gen.Int[0, 9]).Array[1, 4].Sample(ranges =>
         Assert.Equal(
             ranges.SelectMany(range => Enumerable.Range(range.Item1, range.Item2 + 1)),
             Simulate.ParseNumbers(string.Join(", ", ranges.Select(range => $"{range.Item1}-{range.Item1 + range.Item2}")))));

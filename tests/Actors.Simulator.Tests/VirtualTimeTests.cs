@@ -95,7 +95,8 @@ public sealed class VirtualTimeTests
     }, Once);
 
     [Fact]
-    public Task Days_pass_until_the_timer_of_an_entity_fires_and_no_node_notices() => Simulate.ApplicationAsync<Wallet>(HoldForDaysAsync, Once);
+    public Task Days_pass_until_the_timer_of_an_entity_fires_and_no_node_notices() =>
+        Simulate.ApplicationAsync<Wallet>(HoldForDaysAsync, Once);
 
     [Fact]
     public Task A_worker_with_its_own_Akka_and_a_client_node_reach_a_deadline_through_a_restart() =>
@@ -120,7 +121,8 @@ public sealed class VirtualTimeTests
     {
         await cluster.StartAsync(faults: 0, clientNodes: 1);
         var client = cluster.Nodes.Single(node => node.IsClient);
-        Assert.Equal(1, await client.CallAsync(all => all.GetRequiredService<Entities<Wallet>>()["a"].Ask(new Deposit(Guid.CreateVersion7()))));
+        var deposit = new Deposit(Guid.CreateVersion7());
+        Assert.Equal(1, await client.CallAsync(all => all.GetRequiredService<Entities<Wallet>>()["a"].Ask(deposit)));
         await SubmitAsync(days: 1);
         await cluster.InjectAsync(FaultKind.GracefulShutdown, TimeSpan.FromSeconds(1), cluster.Nodes[0]);
 

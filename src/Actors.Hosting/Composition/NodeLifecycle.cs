@@ -45,10 +45,16 @@ internal sealed class NodeLifecycle(ExtendedActorSystem system) : IExtension
     public Task StartAsync(NodeFeature feature, NodeStage stage, NodePlan declared)
     {
         StartNode();
+        return RunAsync(IsDue);
 
-        // Later steps keep their places among the callbacks of the application, because each may need what the other has started.
-        var startsWhole = stage < NodeStage.Application;
-        return RunAsync((other, its) => its == stage ? startsWhole || other == feature : its < stage && declared.Features.Contains(other));
+        bool IsDue(NodeFeature other, NodeStage otherStage)
+        {
+            if (otherStage != stage)
+                return otherStage < stage && declared.Features.Contains(other);
+
+            // Late steps keep their places among the callbacks of the application, because each may need what the other has started.
+            return stage < NodeStage.Application || other == feature;
+        }
     }
 
     /// <summary>Adds work for an orderly stop. All work of one phase of Akka's shutdown runs at the same time, for about 5 s.</summary>

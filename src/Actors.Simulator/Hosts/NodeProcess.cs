@@ -48,7 +48,7 @@ internal sealed class NodeProcess(SimulatedCluster cluster, SimulatedNode node) 
         if (cluster.HasVirtualTime)
             return;
 
-        // Its threads go on for a moment, but reach no disk and no network.
+        // Its threads continue for a moment, but reach no disk and no network.
         _ = Task.Run(() =>
         {
             _system?.Abort();

@@ -42,7 +42,7 @@ internal class WorkOwner(string name)
     }
 }
 
-/// <summary>An item of the thread pool, a timer, an action, or a <see cref="Fiber"/> that may go on.</summary>
+/// <summary>An item of the thread pool, a timer, an action, or a <see cref="Fiber"/> that may continue.</summary>
 internal sealed class Work(WorkOwner owner, object item, TimeSpan delay)
 {
     public WorkOwner Owner => owner;

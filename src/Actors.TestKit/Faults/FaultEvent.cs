@@ -75,7 +75,7 @@ public enum FaultKind
     /// <summary>The process is asked to stop, and starts again at the end.</summary>
     GracefulShutdown,
 
-    /// <summary>The thread pool of the process takes no work. Its other threads go on.</summary>
+    /// <summary>The thread pool of the process takes no work. Its other threads continue.</summary>
     BlockedPool,
 }
 

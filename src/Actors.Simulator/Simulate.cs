@@ -82,7 +82,7 @@ public static class Simulate
             var line = $"Virtual time does not work here, because {e.Message}";
             if (time is SimulatedTime.Virtual)
                 throw new NotSupportedException(line, e);
-            Console.WriteLine($"{line}. Only seed {seeds[0]} runs, in real time. {TimeVariable}=virtual forbids that.");
+            Notice.Show($"{line}. Only seed {seeds[0]} runs, in real time. {TimeVariable}=virtual forbids that.");
             await RealTimeRun.RunAsync(job with { Seed = seeds[0] });
         }
     }

@@ -95,6 +95,20 @@ public sealed class VirtualTimeTests
     }, Once);
 
     [Fact]
+    public Task A_wait_for_several_handles_lets_other_work_run() => Simulate.ApplicationAsync<Wallet>(static async cluster =>
+    {
+        await cluster.StartAsync(faults: 0, nodes: 1);
+        using ManualResetEvent first = new(initialState: false), second = new(initialState: false);
+
+        Assert.Equal(WaitHandle.WaitTimeout, WaitHandle.WaitAny([first, second], TimeSpan.FromSeconds(1)));
+        _ = Task.Run(second.Set);
+        Assert.Equal(1, WaitHandle.WaitAny([first, second]));
+        Assert.False(WaitHandle.WaitAll([first, second], millisecondsTimeout: 10));
+        _ = Task.Run(first.Set);
+        Assert.True(WaitHandle.WaitAll([first, second]));
+    }, Once);
+
+    [Fact]
     public Task Days_pass_until_the_timer_of_an_entity_fires_and_no_node_notices() =>
         Simulate.ApplicationAsync<Wallet>(HoldForDaysAsync, Once);
 

@@ -28,6 +28,9 @@ internal sealed class FaultInjector(SimulatedCluster cluster, IReadOnlyList<int>
 
     public FaultPlan Plan { get; private set; } = new();
 
+    /// <inheritdoc cref="SeedResult.BegunFaults"/>
+    public List<string> Lines { get; } = [];
+
     public bool AreRunning => _begun.Exists(fault => !fault.IsCompleted);
 
     public Task Ended => Task.WhenAll(_begun);
@@ -65,7 +68,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, IReadOnlyList<int>
         if (targets.Count < needed)
             throw new ArgumentException($"the fault {kind} has {targets.Count} nodes: name at least {needed}");
         var where = needed == 0 ? "" : FormattableString.Invariant($" {string.Join(',', targets)} for {duration.TotalSeconds:F3} s");
-        cluster.RunLog.Write("fault", $"{kind}{where}");
+        Lines.Add(cluster.RunLog.Write("fault", $"{kind}{where}"));
         var end = Task.Delay(duration);
         var side = targets.Select(node => node.Address).ToList();
         var fault = kind switch

@@ -16,11 +16,13 @@ internal sealed class RunLog
 
     public TimeSpan Elapsed => DateTime.UtcNow - _start;
 
-    public void Write(string source, string text)
+    public string Write(string source, string text)
     {
-        _lines.Enqueue(string.Create(CultureInfo.InvariantCulture, $"{Elapsed.TotalSeconds,9:F3} {source,-5} {text}"));
+        var line = string.Create(CultureInfo.InvariantCulture, $"{Elapsed.TotalSeconds,9:F3} {source,-5} {text}");
+        _lines.Enqueue(line);
         if (_lines.Count > MostLines)
             _lines.TryDequeue(out _);
+        return line;
     }
 
     public ILoggerProvider ProviderFor(WorkOwner process) => new Logger(this, process);
@@ -35,8 +37,9 @@ internal sealed class RunLog
 
         public void Log<TState>(LogLevel level, EventId id, TState state, Exception? cause, Func<TState, Exception?, string> format)
         {
+            var detail = level >= LogLevel.Error ? cause?.ToString() : cause?.Message;
             if (IsEnabled(level))
-                log.Write(process.Name, $"{level}: {format(state, cause)} {cause?.Message}".ReplaceLineEndings(" "));
+                log.Write(process.Name, $"{level}: {format(state, cause)} {detail}".ReplaceLineEndings(" "));
         }
 
         public void Dispose()

@@ -8,7 +8,8 @@ namespace Actors.Simulator;
 internal enum Hook
 {
     Enqueue, SetTimer, DeleteTimer, UtcNow, Timestamp, TickCount64, TickCount, ProcessId, Identity, RandomBytes, NewGuid,
-    StartThread, Sleep, Join, Wait, Pulse, PulseAll, Enter, WaitOne, Signal, Exit, OpenFile, CreateFolder, Socket, Dns, Http,
+    StartThread, Sleep, Join, Wait, Pulse, PulseAll, Enter, WaitOne, WaitAny, WaitAll, Signal, Exit,
+    OpenFile, CreateFolder, Socket, Dns, Http,
 }
 
 /// <summary>Makes some methods of .NET ask a delegate first.</summary>
@@ -48,6 +49,8 @@ internal static class RuntimePatch
         new(Hook.PulseAll, $"{Threading}.Monitor", "PulseAll"),
         new(Hook.Enter, $"{Threading}.Monitor", "Enter_Slowpath", "Object"),
         new(Hook.WaitOne, $"{Threading}.WaitHandle", "WaitOneNoCheck", PassesThis: true),
+        new(Hook.WaitAny, $"{Threading}.WaitHandle", "WaitAny", "WaitHandle[]"),
+        new(Hook.WaitAll, $"{Threading}.WaitHandle", "WaitAll", "WaitHandle[]"),
         new(Hook.Signal, $"{Threading}.EventWaitHandle", "Set", "", PassesThis: true),
         new(Hook.Signal, $"{Threading}.Semaphore", "ReleaseCore", PassesThis: true),
         new(Hook.Signal, $"{Threading}.Mutex", "ReleaseMutex", PassesThis: true),

@@ -34,6 +34,8 @@ internal sealed class ChildProcess : IDisposable
                 child.Dispose();
             if (child is null || needsNewProcess)
                 child = await StartAsync();
+            if (ChildProgram.AwaitsDebugger)
+                Notice.Show($"Seed {job.Seed} waits until a debugger attaches to the process {child._process.Id}.");
             var result = await child.AskAsync(job);
             if (result.EndsProcess)
                 child.Dispose();

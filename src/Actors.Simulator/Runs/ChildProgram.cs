@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Reflection;
 using System.Text;
@@ -22,17 +23,19 @@ internal static class ChildProgram
 
     private static void Main()
     {
-        using var jobs = new StreamReader(Console.OpenStandardInput());
+        using var input = new StreamReader(Console.OpenStandardInput());
+        using var jobs = new BlockingCollection<string>();
         using var results = new StreamWriter(Console.OpenStandardOutput()) { AutoFlush = true };
         Console.SetOut(new ConsoleLines());
         Console.SetError(Console.Out);
         Console.SetIn(TextReader.Null);
         Console.ResetColor();       // the first use of the terminal starts a native thread
         AppContext.SetSwitch("Microsoft.Extensions.DependencyInjection.DisableDynamicEngine", isEnabled: true);
+        new Thread(() => ReadJobs(input, jobs)) { IsBackground = true }.Start();
         Hooks.Install();
         results.WriteLine(Ready);
         HashSet<string> warm = [];
-        while (jobs.ReadLine() is { } line)
+        foreach (var line in jobs.GetConsumingEnumerable())
         {
             // First calls differ from later ones. That run is a day earlier, so that static clocks have started.
             var job = JsonSerializer.Deserialize<SeedJob>(line)!;
@@ -41,7 +44,13 @@ internal static class ChildProgram
             SpinWait.SpinUntil(() => !AwaitsDebugger || Debugger.IsAttached);
             results.WriteLine(JsonSerializer.Serialize(warmUp is { IsCutShort: true } ? warmUp : Run(job, TimeSpan.FromDays(2))));
         }
+    }
 
+    // The input ends with the test's process, also in the middle of a job.
+    private static void ReadJobs(StreamReader input, BlockingCollection<string> jobs)
+    {
+        while (input.ReadLine() is { } line)
+            jobs.Add(line);
         Process.GetCurrentProcess().Kill();     // the handlers of an exit would wait for hosts that are gone
     }
 

@@ -51,6 +51,9 @@ internal sealed record SeedResult(int Seed, string? Failure)
     /// <summary>A line for each drawn fault.</summary>
     public IReadOnlyList<string> Faults { get; init; } = [];
 
+    /// <summary>The log's line for each fault that has begun, drawn or ordered.</summary>
+    public IReadOnlyList<string> BegunFaults { get; init; } = [];
+
     public IReadOnlyList<string> Log { get; init; } = [];
 
     public IReadOnlyList<string> ChangedStatics { get; init; } = [];
@@ -64,6 +67,7 @@ internal sealed record SeedResult(int Seed, string? Failure)
     public static SeedResult Of(SimulatedCluster cluster, SeedJob job, string? failure) => new(job.Seed, failure)
     {
         Faults = [.. cluster.Faults.Plan.Events.Select(fault => $"{fault}")],
+        BegunFaults = [.. cluster.Faults.Lines],
         Log = failure is not null || job.IsInspected ? [.. cluster.RunLog.Lines] : [],
     };
 

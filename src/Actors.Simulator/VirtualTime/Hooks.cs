@@ -10,6 +10,7 @@ internal static class Hooks
     private const BindingFlags Private = BindingFlags.NonPublic | BindingFlags.Instance;
 
     private static readonly object Handled = true;
+    private static readonly object AnyHandle = new();
     private static readonly ConditionalWeakTable<Thread, StrongBox<bool>> HaveEnded = [];
     private static readonly FieldInfo StartHelper = typeof(Thread).GetField("_startHelper", Private)!;
     private static readonly FieldInfo StartBody = StartHelper.FieldType.GetField("_start", Private)!;
@@ -37,11 +38,22 @@ internal static class Hooks
         Answer(Hook.Sleep, (machine, time, _) => time is 0 || machine.Fibers.Block(WaitTime(time)));
         Answer(Hook.Join, (machine, thread, time) => Join(machine, (Thread)thread, WaitTime(time)));
         Answer(Hook.Wait, (machine, gate, time) => Wait(machine, gate, WaitTime(time)));
-        Answer(Hook.WaitOne, (machine, handle, time) => WaitOne(machine, (WaitHandle)handle, WaitTime(time)));
+        Answer(Hook.WaitOne, (machine, handle, time) => Take(machine, handle, time, () => ((WaitHandle)handle).WaitOne(0)));
+        Answer(Hook.WaitAll, (machine, all, time) => Take(machine, AnyHandle, time, () => WaitHandle.WaitAll((WaitHandle[])all, 0)));
+        Answer(Hook.WaitAny, (machine, all, time) =>
+        {
+            var index = 0;
+            Take(machine, AnyHandle, time, () => (index = WaitHandle.WaitAny((WaitHandle[])all, 0)) != WaitHandle.WaitTimeout);
+            return index;
+        });
         Replace(Hook.Enter, (machine, gate, _, _) => Enter(machine, gate));
         Replace(Hook.Pulse, (machine, gate, _, _) => machine.Fibers.Signal(gate, wakesAll: false));
         Replace(Hook.PulseAll, (machine, gate, _, _) => machine.Fibers.Signal(gate, wakesAll: true));
-        Precede(Hook.Signal, (machine, handle, _) => machine.Fibers.Signal(handle, wakesAll: true));
+        Precede(Hook.Signal, (machine, handle, _) =>
+        {
+            machine.Fibers.Signal(handle, wakesAll: true);
+            machine.Fibers.Signal(AnyHandle, wakesAll: true);
+        });
         Replace(Hook.Exit, (machine, why, _, _) =>
         {
             machine.Owner.Exit($"{why}");
@@ -78,7 +90,7 @@ internal static class Hooks
 
     private static TimeSpan TimerTime(object time) => TimeSpan.FromMilliseconds(time is uint.MaxValue ? 0 : (uint)time);
 
-    private static TimeSpan WaitTime(object time) => TimeSpan.FromMilliseconds((int)time);
+    private static TimeSpan WaitTime(object? time) => time as TimeSpan? ?? TimeSpan.FromMilliseconds(time as int? ?? Timeout.Infinite);
 
     private static void Adopt(Machine machine, Thread thread)
     {
@@ -129,8 +141,9 @@ internal static class Hooks
         }
     }
 
-    private static bool WaitOne(Machine machine, WaitHandle handle, TimeSpan timeout)
+    private static bool Take(Machine machine, object handle, object? time, Func<bool> takeAtOnce)
     {
+        var timeout = WaitTime(time);
         var isEndless = timeout < TimeSpan.Zero;
         for (var end = machine.Now + timeout; !TryTake(); machine.Fibers.Block(isEndless ? timeout : end - machine.Now, handle))
         {
@@ -145,7 +158,7 @@ internal static class Hooks
             Machine.Current = null;
             try
             {
-                return handle.WaitOne(0);
+                return takeAtOnce();
             }
             finally
             {

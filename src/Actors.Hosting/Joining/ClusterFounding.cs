@@ -37,6 +37,9 @@ internal sealed class ClusterFounding
     /// <summary>How long most nodes must be in another cluster before a node leaves its own. It is longer than a change of members takes to reach all nodes.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
+    /// <summary>How long a restarted candidate with a majority waits for the other nodes, which may still be in the old cluster.</summary>
+    public static readonly TimeSpan LateAnswers = TimeSpan.FromMilliseconds(500);
+
     private readonly NodeId _self;
     private readonly IReadOnlyList<NodeId> _nodes;
     private readonly int _place;
@@ -46,6 +49,7 @@ internal sealed class ClusterFounding
     private readonly Dictionary<NodeId, JoinAnswer> _answers = [];
     private (NodeId Candidate, TimeSpan Until) _vote;
     private bool _hasFounded;
+    private TimeSpan? _majoritySince;
     private TimeSpan? _outnumberedSince;
 
     /// <param name="self">This node.</param>
@@ -101,10 +105,13 @@ internal sealed class ClusterFounding
         var answers = _answers.Values.Where(answer => now - answer.Asked <= AnswerCounts).ToList();
         if (cluster.Length > 0)
             return IsOutnumbered(cluster, answers, now) ? JoinStep.Leave : JoinStep.Wait;
+        var hasMajority = answers.Count(answer => answer.IsVote) + 1 >= Majority;
+        _majoritySince = hasMajority ? _majoritySince ?? now : null;
         if (_hasFounded || _vote.Candidate != _self || _vote.Until <= now || answers.Exists(answer => answer.Cluster.Length > 0))
             return JoinStep.Wait;
         var isAlone = _isNew && _place == 0 && now - _start >= _silence;
-        _hasFounded = isAlone || answers.Count(answer => answer.IsVote) + 1 >= Majority;
+        var hasHeardEnough = _isNew || answers.Count + 1 == _nodes.Count || now - _majoritySince >= LateAnswers;
+        _hasFounded = isAlone || (hasMajority && hasHeardEnough);
         return _hasFounded ? JoinStep.Found : JoinStep.Wait;
     }
 

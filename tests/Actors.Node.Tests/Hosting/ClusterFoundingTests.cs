@@ -45,6 +45,23 @@ public sealed class ClusterFoundingTests
             Assert.True(second - first >= ClusterFounding.VoteLasts - ClusterFounding.AnswerCounts, $"founded at {first} and at {second}");
     });
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("old", false)]
+    public void A_restarted_node_with_a_majority_hears_the_last_answer_before_it_founds_a_cluster(string clusterOfLast, bool founds)
+    {
+        NodeId[] nodes = [new("n1"), new("n2"), new("n3")];
+        var now = TimeSpan.Zero;
+        var founding = new ClusterFounding(nodes[0], nodes, isNew: false, now, World.Silence);
+        founding.Ask("", now);
+
+        founding.Hear(new JoinAnswer(nodes[1], now, "", IsVote: true));
+        Assert.Equal(JoinStep.Wait, founding.Next("", now));
+        founding.Hear(new JoinAnswer(nodes[2], now, clusterOfLast, IsVote: false));
+
+        Assert.Equal(founds ? JoinStep.Found : JoinStep.Wait, founding.Next("", now));
+    }
+
     [Fact]
     public void The_first_node_founds_a_new_cluster_alone_if_no_other_answers()
     {

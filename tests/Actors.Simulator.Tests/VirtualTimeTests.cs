@@ -109,6 +109,19 @@ public sealed class VirtualTimeTests
     }, Once);
 
     [Fact]
+    public Task No_finalizer_runs_during_a_seed() => Simulate.ApplicationAsync<Wallet>(static async cluster =>
+    {
+        var finalized = new TaskCompletionSource();
+        await Task.Run(() => GC.KeepAlive(new Finalizable(finalized)));
+
+        GC.Collect();
+        GC.WaitForPendingFinalizers();
+        await cluster.StartAsync(faults: 0, nodes: 1);
+
+        Assert.False(finalized.Task.IsCompleted);
+    }, Once);
+
+    [Fact]
     public Task Days_pass_until_the_timer_of_an_entity_fires_and_no_node_notices() =>
         Simulate.ApplicationAsync<Wallet>(HoldForDaysAsync, Once);
 
@@ -159,6 +172,11 @@ public sealed class VirtualTimeTests
 
     private static Task<SeedFailedException> FailAsync(Func<SimulatedCluster, Task> test, SimulateOptions options) =>
         Assert.ThrowsAsync<SeedFailedException>(() => Simulate.ApplicationAsync<Wallet>(test, options));
+
+    private sealed class Finalizable(TaskCompletionSource finalized)
+    {
+        ~Finalizable() => finalized.SetResult();
+    }
 
     private sealed class FakeSite : HttpMessageHandler
     {

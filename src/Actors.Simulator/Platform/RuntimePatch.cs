@@ -8,7 +8,7 @@ namespace Actors.Simulator;
 internal enum Hook
 {
     Enqueue, SetTimer, DeleteTimer, UtcNow, Timestamp, TickCount64, TickCount, ProcessId, Identity, RandomBytes, NewGuid,
-    StartThread, Sleep, Join, Wait, Pulse, PulseAll, Enter, WaitOne, WaitAny, WaitAll, Signal, Exit,
+    StartThread, Sleep, Join, Wait, Pulse, PulseAll, Enter, WaitOne, WaitAny, WaitAll, Signal, WaitForFinalizers, Exit,
     OpenFile, CreateFolder, Socket, Dns, Http,
 }
 
@@ -54,6 +54,7 @@ internal static class RuntimePatch
         new(Hook.Signal, $"{Threading}.EventWaitHandle", "Set", "", PassesThis: true),
         new(Hook.Signal, $"{Threading}.Semaphore", "ReleaseCore", PassesThis: true),
         new(Hook.Signal, $"{Threading}.Mutex", "ReleaseMutex", PassesThis: true),
+        new(Hook.WaitForFinalizers, "System.GC", "WaitForPendingFinalizers"),
         new(Hook.Exit, "System.Environment", "FailFast", "String"),
         new(Hook.Exit, "System.Environment", "Exit"),
         new(Hook.OpenFile, "Microsoft.Win32.SafeHandles.SafeFileHandle", "Open", "String,FileMode,FileAccess"),

@@ -64,13 +64,14 @@ internal static class ChildProgram
         SimulatedCluster cluster = null!;
         machine.Post(context.Owner, new Action(() => context.Post(state => _ = TestAsync(), state: null)));
         Guards.Running = (machine, own);
+        Finalizers.Pause();
         machine.Fibers.HandOver();
 
         var isInTime = machine.Fibers.WaitForEnd(Debugger.IsAttached ? Timeout.InfiniteTimeSpan : job.Timeout);
         machine.End($"the seed takes more than {job.Timeout.TotalSeconds} s of real time: raise Timeout, unless the test never ends");
         var hangs = !isInTime && !machine.Fibers.WaitForEnd(StepTimeout);
         var failure = hangs ? $"{machine.Owner.Name} hangs in an endless loop, or waits in native code" : machine.Failure;
-        return SeedResult.Of(cluster, job, failure) with
+        var result = SeedResult.Of(cluster, job, failure) with
         {
             Hash = machine.Hash,
             Steps = machine.Steps,
@@ -79,6 +80,8 @@ internal static class ChildProgram
             IsCutShort = !isInTime,
             EndsProcess = !isInTime || !machine.Fibers.Unwind(StepTimeout) || Environment.WorkingSet > MostBytes,
         };
+        Finalizers.Resume();
+        return result;
 
         async Task TestAsync()
         {

@@ -54,6 +54,7 @@ internal static class Hooks
             machine.Fibers.Signal(handle, wakesAll: true);
             machine.Fibers.Signal(AnyHandle, wakesAll: true);
         });
+        Answer(Hook.WaitForFinalizers, (_, _, _) => Handled);
         Replace(Hook.Exit, (machine, why, _, _) =>
         {
             machine.Owner.Exit($"{why}");

@@ -65,6 +65,17 @@ public sealed class VirtualTimeTests
         static string Seen(SeedResult result) => result.Log.Last(line => line.Contains(" test "));
     }
 
+    [Fact]
+    public async Task A_seed_does_not_depend_on_the_test_that_its_process_ran_first()
+    {
+        var job = SeedJob.Of(typeof(Cart).Assembly, Scenarios.CartsAsync, Once) with { Seed = 1 };
+        await ChildProcess.RunAsync(JobOf("all"), needsNewProcess: true);
+
+        var afterOther = await ChildProcess.RunAsync(job);
+
+        Assert.Equal(afterOther.Hash, (await ChildProcess.RunAsync(job, needsNewProcess: true)).Hash);
+    }
+
     [Theory]
     [InlineData("http", "n1.1 calls 127.0.0.1 in Actors.SimulatedBank.Careless.DoAsync")]
     [InlineData("socket", "n1.1 opens a socket in Actors.SimulatedBank.Careless.DoAsync")]

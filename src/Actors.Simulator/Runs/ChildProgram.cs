@@ -85,6 +85,7 @@ internal static class ChildProgram
 
         async Task TestAsync()
         {
+            StaticFields.RestartAkkaClock();
             cluster = new SimulatedCluster(job, context);
             Log = cluster.RunLog;
             new QuietTime(machine, context.Owner, isBusy: () => cluster.Nodes.Any(node => node.HasCalls)).Tick();

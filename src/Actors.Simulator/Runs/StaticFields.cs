@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Diagnostics;
 using System.Reflection;
 using Akka.Util;
 using Akka.Util.Internal;
@@ -31,6 +32,14 @@ internal static class StaticFields
         }
 
         typeof(ThreadLocalRandom).GetField("_seed", Static)?.SetValue(obj: null, new Random(seed).Next(1 << 30));
+    }
+
+    /// <summary>Akka's heartbeats carry the time since the first use of its clock. Call this within a run.</summary>
+    public static void RestartAkkaClock()
+    {
+        var fields = typeof(ThreadLocalRandom).Assembly.GetType("Akka.Util.MonotonicClock")?.GetFields(Static) ?? [];
+        foreach (var clock in fields.Select(ValueOf).OfType<Stopwatch>())
+            clock.Restart();
     }
 
     /// <summary>The values of the fields, and the sizes of collections, by the names of the fields.</summary>

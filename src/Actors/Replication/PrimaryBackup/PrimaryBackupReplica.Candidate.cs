@@ -78,13 +78,13 @@ internal sealed partial class PrimaryBackupReplica
 
     private void Ask(RequestVote request)
     {
-        LogVote(request, refusal: null);
         foreach (var member in _views.Everyone)
         {
             if (member.Node != Id.Node)
                 Send(member.Node, request);
         }
 
+        LogVote(request, refusal: null);
         TickAfter(AskAgainAfter());
         CountVotes();
     }

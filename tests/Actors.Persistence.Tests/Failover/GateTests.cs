@@ -49,7 +49,10 @@ public sealed class GateTests
         await using var fixture = await StartAsync(kinds);
         var parents = kinds.Keys.SelectMany(kind => new[] { AskEntityAsync(fixture, kind), AskSingletonAsync(fixture, kind) });
         List<IActorRef> actors = [.. await Task.WhenAll(parents)];
-        actors.AddRange(await Task.WhenAll(actors.Select(actor => AskAsync(actor, "child"))));
+        var children = await Task.WhenAll(actors.Select(actor => AskAsync(actor, "child")));
+
+        // A parent answers before its child has started, and a child with its own mailbox gets its gate only then.
+        actors.AddRange(await Task.WhenAll(children.Select(child => AskAsync(child, "self"))));
 
         _gates.Close();
         var answers = actors.ConvertAll(actor => AskAsync(actor, "self"));

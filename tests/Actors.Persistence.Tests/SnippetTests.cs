@@ -10,7 +10,8 @@ namespace Actors.Persistence.Tests;
 /// <remarks>A snippet with using directives must compile by itself. Any other snippet gets the usual namespaces, the types of its page, and the names in <see cref="Given"/>.</remarks>
 public sealed partial class SnippetTests
 {
-    private const string Implicit = "System System.Collections.Generic System.IO System.Linq System.Threading System.Threading.Tasks";
+    private const string Implicit =
+        "System System.Collections.Generic System.IO System.Linq System.Net.Http System.Threading System.Threading.Tasks";
 
     private const string Web =
         "Microsoft.AspNetCore.Builder Microsoft.AspNetCore.Hosting Microsoft.AspNetCore.Http Microsoft.Extensions.DependencyInjection";
@@ -72,7 +73,7 @@ public sealed partial class SnippetTests
     [InlineData("docs/develop/embedding.md", "Actors.Hosting.Http Microsoft.AspNetCore.Builder")]
     [InlineData("docs/develop/key-value.md")]
     [InlineData("docs/develop/keyspaces.md")]
-    [InlineData("docs/develop/messages-and-timers.md", "System.Net.Http")]
+    [InlineData("docs/develop/messages-and-timers.md")]
     [InlineData("docs/develop/named-types.md", "NodaTime.Serialization.SystemTextJson")]
     [InlineData(
         "docs/develop/persistence.md",
@@ -138,7 +139,9 @@ public sealed partial class SnippetTests
         return snippets.ConvertAll(snippet =>
         {
             var types = snippets.Where(other => other != snippet).SelectMany(other => other.Members.OfType<BaseTypeDeclarationSyntax>());
-            var around = snippet.Usings.Any() ? "" : Usings($"{Usual} {ownNamespace}") + given + string.Concat(types);
+            var testsApplication = snippet.Usings.Any(directive => $"{directive.Name}" is "Actors.Simulator");
+            var application = testsApplication ? Usings("Actors.Carts") : "";
+            var around = snippet.Usings.Any() ? application : Usings($"{Usual} {ownNamespace}") + given + string.Concat(types);
             var kind = snippet.Members.Any(SyntaxKind.GlobalStatement) ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary;
             var compilation = CSharpCompilation.Create(
                 "snippet",

@@ -21,11 +21,18 @@ public sealed class VirtualTimeTests
     [Fact]
     public async Task A_failure_names_its_seed_its_fewest_faults_and_the_logs_of_all_nodes()
     {
-        var failure = await FailAsync(Scenarios.HoldsAsync, Once with { Seeds = 20, Arguments = ["--Bug=timer"] });
+        var options = Once with { Seeds = 20, Arguments = ["--Bug=timer"] };
+        var failure = await FailAsync(Scenarios.HoldsAsync, options);
 
         Assert.StartsWith($"Seed {failure.Seed} fails, also in a new process.", failure.Message);
-        Assert.Matches($@"(?s)""held"".*It has 1 of its 3 drawn faults.*ACTORS_SEED={failure.Seed} ACTORS_FAULTS=\d\.", failure.Message);
-        Assert.Single(failure.Log, line => line.Contains(" fault "));
+        var advice = $"ACTORS_SEED={failure.Seed} ACTORS_FAULTS=";
+        Assert.Contains(advice, failure.Message);
+        var fewest = Simulate.ParseNumbers(failure.Message.Split(advice)[1].Split('.')[0])!;
+        Assert.Matches($@"(?s)""held"".*It has {fewest.Count} of its 3 drawn faults", failure.Message);
+        Assert.Equal(fewest.Count, failure.Log.Count(line => line.Contains(" fault ")));
+        var job = SeedJob.Of(typeof(Wallet).Assembly, Scenarios.HoldsAsync, options) with { Seed = failure.Seed };
+        foreach (var needed in fewest)
+            Assert.Null((await ChildProcess.RunAsync(job with { Faults = [.. fewest.Except([needed])] })).Failure);
         Assert.All(["n1.1", "n2.1", "n3.1"], process => Assert.Contains(failure.Log, line => line.Contains($"{process}  Information")));
     }
 

@@ -81,7 +81,7 @@ public sealed partial class SnippetTests
         + "Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
     [InlineData("docs/develop/projections.md", "Actors.Persistence.Projections Akka.Persistence Npgsql System.Data.Common")]
     [InlineData("docs/develop/requests.md", "Akka.Persistence")]
-    [InlineData("docs/develop/simulator.md", "Actors.TestKit Xunit")]
+    [InlineData("docs/develop/simulator.md", "Actors.Simulator Actors.TestKit Xunit")]
     [InlineData(
         "docs/develop/state-machines.md", "Actors.Replication.Operations Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Xunit")]
     [InlineData("docs/operate/changing-protocols.md", "Actors.Clustering")]

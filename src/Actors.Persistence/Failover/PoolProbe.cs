@@ -17,7 +17,8 @@ internal sealed class PoolProbe(IClock clock) : IThreadPoolWorkItem
             return true;
         if (clock.Elapsed - _queuedAt >= Interval)
         {
-            (_queuedAt, _isQueued) = (clock.Elapsed, true);
+            _queuedAt = clock.Elapsed;
+            _isQueued = true;
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         }
 

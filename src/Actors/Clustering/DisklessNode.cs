@@ -10,7 +10,7 @@ namespace Actors.Clustering;
 internal sealed class DisklessNode : ClusterNode
 {
     /// <param name="parts">What it is built from.</param>
-    /// <param name="groups">The groups whose settings it knows. It reaches all others by their names.</param>
+    /// <param name="groups">The groups whose settings this node knows. The node reaches other groups by name.</param>
     public DisklessNode(NodeParts parts, params IReadOnlyList<GroupSettings> groups) : base(parts)
     {
         Clients = new GroupClients(parts);

@@ -5,7 +5,7 @@ namespace Actors.Replication.PrimaryBackup;
 /// <summary>Why a replica refuses a vote or a pre-vote.</summary>
 internal enum VoteRefusal { LogIsClosed, HasNoView, NotMember, OldEpoch, ShorterLog, IsPrimary, HearsPrimary, HasVoted, LeaseRuns }
 
-/// <summary>Limits the lines about requests for votes. A node that is cut off repeats its pre-vote for ever.</summary>
+/// <summary>Limits the log lines about vote requests, because a partitioned node repeats its pre-vote for ever.</summary>
 internal sealed class ElectionLog
 {
     /// <summary>A starting node often asks once or twice before it hears its primary.</summary>

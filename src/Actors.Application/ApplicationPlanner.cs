@@ -36,7 +36,12 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
         return planner._plan;
     }
 
-    private void Add(Func<NodeFeature> make) => _mistakes.Check(() => _plan = _plan.With(make()));
+    private void Add(Func<NodeFeature> make) => _mistakes.Check(() =>
+    {
+        var feature = make();
+        feature.RequireServices(services, akka.Hocon());
+        _plan = _plan.With(feature);
+    });
 
     private void AddNode()
     {

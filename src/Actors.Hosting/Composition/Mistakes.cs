@@ -7,8 +7,12 @@ namespace Actors.Hosting;
 internal sealed class Mistakes
 {
     private readonly List<ConfigurationException> _found = [];
+    private bool _isReported;
 
-    public void Add(string mistake) => _found.Add(new ConfigurationException(mistake));
+    public void Add(string mistake) => Add(new ConfigurationException(mistake));
+
+    /// <summary>After the report, a mistake is thrown at once.</summary>
+    public void Add(ConfigurationException mistake) => _found.Add(_isReported ? throw mistake : mistake);
 
     /// <summary>Notes the <see cref="ConfigurationException"/> that <paramref name="work"/> throws.</summary>
     public void Check(Action work)
@@ -19,13 +23,14 @@ internal sealed class Mistakes
         }
         catch (ConfigurationException e)
         {
-            _found.Add(e);
+            Add(e);
         }
     }
 
     /// <exception cref="ConfigurationException">One line with all mistakes.</exception>
     public void ThrowIfAny()
     {
+        _isReported = true;
         if (_found is [var only])
             ExceptionDispatchInfo.Throw(only);
         if (_found.Count > 0)

@@ -17,6 +17,11 @@ internal abstract class NodeFeature
     /// <summary>The groups that the application's services may ask for. <see cref="IHostedNode.AddGroup"/> starts a group.</summary>
     public virtual IEnumerable<FeatureGroup> InjectedGroups => [];
 
+    /// <summary>Throws a <see cref="ConfigurationException"/> for a service that the feature will lack, before the folder opens.</summary>
+    public virtual void RequireServices(IServiceProvider services, Config hocon)
+    {
+    }
+
     /// <summary>Adds HOCON and serializers. The builder has those of the earlier features.</summary>
     public virtual void Configure(AkkaConfigurationBuilder akka)
     {

@@ -26,7 +26,16 @@ internal static class ActorsBlock
 
     public static ReplicationOptions Read(Config config, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines)
     {
-        var actors = SettingsBlock.Of(config, "actors", Keys);
+        var mistakes = new Mistakes();
+        ReplicationOptions? options = null;
+        mistakes.Check(() => options = Read(config, stateMachines, mistakes));
+        mistakes.ThrowIfAny();
+        return options!;
+    }
+
+    private static ReplicationOptions Read(Config config, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines, Mistakes mistakes)
+    {
+        var actors = SettingsBlock.Of(config, "actors", Keys, mistakes);
         var notes = new List<string>();
         var isClient = !actors.Has("node") && !actors.Has("data-directory") && (actors.Has("seeds") || actors.Has("initial-nodes"));
         var options = new ReplicationOptions
@@ -51,14 +60,14 @@ internal static class ActorsBlock
         options.HttpAccess = HttpAccess.Read(http);
         // Routes in the server of an application need no port.
         var isOnlyAccess = !http.Has("host") && !http.Has("port") && (http.Has("hosts") || http.Has("origins") || http.Has("tokens"));
-        options.Http = actors.Has("http") && !isOnlyAccess ? Http(http) : null;
+        mistakes.Check(() => options.Http = actors.Has("http") && !isOnlyAccess ? Http(http) : null);
         options.Memory = actors.Bytes("memory", options.Memory);
         options.CallTimeout = actors.Duration("call-timeout", options.CallTimeout);
         options.DiskReserve = actors.Bytes("disk-reserve", options.DiskReserve);
         options.RegionDelay = actors.Duration("region-delay", options.RegionDelay);
         options.ReplaceAfter = actors.Block("balance", "replace-after").Duration("replace-after", options.ReplaceAfter);
         var telemetry = actors.Block("telemetry", "otlp", "share");
-        options.Otlp = telemetry.Has("otlp") ? Otlp(telemetry) : null;
+        mistakes.Check(() => options.Otlp = telemetry.Has("otlp") ? Otlp(telemetry) : null);
         options.TraceShare = telemetry.Share("share", options.TraceShare);
         var nodes = actors.Block("nodes");
         foreach (var name in nodes.Names)
@@ -66,17 +75,20 @@ internal static class ActorsBlock
         var groups = actors.Block("groups");
         foreach (var name in groups.Names)
         {
-            var (make, with) = ReadGroup(groups.Block(name, GroupKeys), stateMachines);
-            options.AddGroup(name, make, with);
+            mistakes.Check(() =>
+            {
+                var (make, with) = ReadGroup(groups.Block(name, GroupKeys), stateMachines);
+                options.AddGroup(name, make, with);
+            });
         }
 
         if (!isClient)
-            BackupBlock.ReadTo(options, actors, notes);
+            mistakes.Check(() => BackupBlock.ReadTo(options, actors, notes));
         RegionsBlock.ReadTo(options, actors);
-        KeyspaceBlock.AddAll(options, actors, stateMachines);
+        mistakes.Check(() => KeyspaceBlock.AddAll(options, actors, stateMachines));
         var broadcast = actors.Block("broadcast");
         foreach (var name in isClient ? [] : broadcast.Names)
-            BroadcastBlock.Add(options, name, broadcast, notes);
+            mistakes.Check(() => BroadcastBlock.Add(options, name, broadcast, notes));
         return options;
     }
 
@@ -115,7 +127,9 @@ internal static class ActorsBlock
     internal static (Func<IStateMachine> Make, Func<GroupSettings, GroupSettings> With) ReadGroup(SettingsBlock block, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines)
     {
         Kind(block, AnyGroup);      // a wrong word is refused at once
-        return (StateMachine(block, stateMachines), With);
+        var make = StateMachine(block, stateMachines);
+        Tuning(block, AnyGroup);    // and so is a value of a wrong form
+        return (make, With);
 
         GroupSettings With(GroupSettings defaults)
         {
@@ -125,38 +139,38 @@ internal static class ActorsBlock
             var copies = block.Has("copies") ? block.Count("copies", 0) : defaults.Copies;
             if (block.Has("copies") && block.Has("members"))
                 throw block.Fault("copies", "lets the cluster choose the nodes, so it does not go with members: write one of them");
-            return Kind(block, defaults) with
-            {
-                Copies = copies,
-                LeaseDuration = block.Duration("lease-duration", defaults.LeaseDuration),
-                MaxClockDrift = block.Share("max-clock-drift", defaults.MaxClockDrift),
-                InitialMembers = members,
-                MinInView = block.Count("min-in-view", defaults.MinInView),
-                HeartbeatInterval = block.Duration("heartbeat-interval", defaults.HeartbeatInterval),
-                ElectionTimeout = block.Duration("election-timeout", defaults.ElectionTimeout),
-                KickAfter = block.Duration("kick-after", defaults.KickAfter),
-                MaxLagEntries = block.Count("max-lag-entries", defaults.MaxLagEntries),
-                MaxLagBytes = block.Bytes("max-lag-bytes", defaults.MaxLagBytes),
-                MaxLagTime = block.Duration("max-lag-time", defaults.MaxLagTime),
-                WaitForSlowDisks = block.Switch("wait-for-slow-disks", defaults.WaitForSlowDisks),
-                MaxPendingEntries = block.Count("max-pending-entries", defaults.MaxPendingEntries),
-                MaxPendingBytes = block.Bytes("max-pending-bytes", defaults.MaxPendingBytes),
-                MaxCommandBytes = block.SmallBytes("max-command-bytes", defaults.MaxCommandBytes),
-                WindowBytes = block.SmallBytes("window-bytes", defaults.WindowBytes),
-                TransferChunkBytes = block.SmallBytes("transfer-chunk-bytes", defaults.TransferChunkBytes),
-                TransferBytesPerSecond = block.Bytes("transfer-bytes-per-second", defaults.TransferBytesPerSecond),
-                LogLimitBytes = block.Bytes("log-limit-bytes", defaults.LogLimitBytes),
-                LogCacheBytes = block.Bytes("log-cache-bytes", defaults.LogCacheBytes),
-                StateFlushInterval = block.Duration("state-flush-interval", defaults.StateFlushInterval),
-                MaxSessions = block.Count("max-sessions", defaults.MaxSessions),
-                SessionTimeout = block.Duration("session-timeout", defaults.SessionTimeout),
-                TokenRetention = block.Duration("token-retention", defaults.TokenRetention),
-                MaxTokens = block.Count("max-tokens", defaults.MaxTokens),
-                MaxTokenBytes = block.Bytes("max-token-bytes", defaults.MaxTokenBytes),
-                EventsKept = block.Count("events-kept", defaults.EventsKept),
-            };
+            return Tuning(block, Kind(block, defaults)) with { Copies = copies, InitialMembers = members };
         }
     }
+
+    private static GroupSettings Tuning(SettingsBlock block, GroupSettings defaults) => defaults with
+    {
+        LeaseDuration = block.Duration("lease-duration", defaults.LeaseDuration),
+        MaxClockDrift = block.Share("max-clock-drift", defaults.MaxClockDrift),
+        MinInView = block.Count("min-in-view", defaults.MinInView),
+        HeartbeatInterval = block.Duration("heartbeat-interval", defaults.HeartbeatInterval),
+        ElectionTimeout = block.Duration("election-timeout", defaults.ElectionTimeout),
+        KickAfter = block.Duration("kick-after", defaults.KickAfter),
+        MaxLagEntries = block.Count("max-lag-entries", defaults.MaxLagEntries),
+        MaxLagBytes = block.Bytes("max-lag-bytes", defaults.MaxLagBytes),
+        MaxLagTime = block.Duration("max-lag-time", defaults.MaxLagTime),
+        WaitForSlowDisks = block.Switch("wait-for-slow-disks", defaults.WaitForSlowDisks),
+        MaxPendingEntries = block.Count("max-pending-entries", defaults.MaxPendingEntries),
+        MaxPendingBytes = block.Bytes("max-pending-bytes", defaults.MaxPendingBytes),
+        MaxCommandBytes = block.SmallBytes("max-command-bytes", defaults.MaxCommandBytes),
+        WindowBytes = block.SmallBytes("window-bytes", defaults.WindowBytes),
+        TransferChunkBytes = block.SmallBytes("transfer-chunk-bytes", defaults.TransferChunkBytes),
+        TransferBytesPerSecond = block.Bytes("transfer-bytes-per-second", defaults.TransferBytesPerSecond),
+        LogLimitBytes = block.Bytes("log-limit-bytes", defaults.LogLimitBytes),
+        LogCacheBytes = block.Bytes("log-cache-bytes", defaults.LogCacheBytes),
+        StateFlushInterval = block.Duration("state-flush-interval", defaults.StateFlushInterval),
+        MaxSessions = block.Count("max-sessions", defaults.MaxSessions),
+        SessionTimeout = block.Duration("session-timeout", defaults.SessionTimeout),
+        TokenRetention = block.Duration("token-retention", defaults.TokenRetention),
+        MaxTokens = block.Count("max-tokens", defaults.MaxTokens),
+        MaxTokenBytes = block.Bytes("max-token-bytes", defaults.MaxTokenBytes),
+        EventsKept = block.Count("events-kept", defaults.EventsKept),
+    };
 
     /// <summary>Reads the settings that depend on each other, and checks that they go together.</summary>
     private static GroupSettings Kind(SettingsBlock group, GroupSettings defaults)

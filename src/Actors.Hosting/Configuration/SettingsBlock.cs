@@ -20,6 +20,9 @@ internal sealed class SettingsBlock
         _asked = asked;
     }
 
+    /// <summary>Takes unknown keys and values of a wrong form, so that the reading goes on. Without it, the first is thrown.</summary>
+    private Mistakes? Mistakes { get; init; }
+
     /// <summary>The keys that <paramref name="read"/> looks for in a block, in that order.</summary>
     public static string[] KeysReadBy(Action<SettingsBlock> read)
     {
@@ -29,12 +32,15 @@ internal sealed class SettingsBlock
     }
 
     /// <summary>The block at <paramref name="path"/> of <paramref name="config"/>. It may contain only the keys <paramref name="known"/>.</summary>
-    public static SettingsBlock Of(Config config, string path, params string[] known)
+    public static SettingsBlock Of(Config config, string path, params string[] known) => Of(config, path, known, mistakes: null);
+
+    /// <summary>A block that adds its mistakes to <paramref name="mistakes"/>, where it can go on with a default.</summary>
+    public static SettingsBlock Of(Config config, string path, string[] known, Mistakes? mistakes)
     {
         var value = config.IsEmpty ? null : config.GetValue(path);
         if (value is null)
             throw new ConfigurationException($"{path} is missing: this block has the settings of this node");
-        return Of(value, path, known);
+        return Of(value, path, known, mistakes);
     }
 
     /// <summary>The path of the block, such as <c>actors.groups.default</c>.</summary>
@@ -52,7 +58,9 @@ internal sealed class SettingsBlock
 
     /// <summary>The block under <paramref name="key"/>. Empty when it is not set. Without known keys, its keys are names that the user chooses.</summary>
     public SettingsBlock Block(string key, params string[] known) =>
-        _values.TryGetValue(key, out var value) ? Of(value, PathOf(key), known) : new SettingsBlock(PathOf(key), new Dictionary<string, HoconValue>());
+        _values.TryGetValue(key, out var value)
+            ? Of(value, PathOf(key), known, Mistakes)
+            : new SettingsBlock(PathOf(key), new Dictionary<string, HoconValue>());
 
     /// <summary>The blocks of a list such as <c>[{ path = a }, { path = b }]</c>, in order; none when it is not set.</summary>
     public IReadOnlyList<SettingsBlock> Blocks(string key, params string[] known)
@@ -80,10 +88,10 @@ internal sealed class SettingsBlock
     public string? CommentBehind(string key) => Written(key)?.Comment;
 
     /// <summary>A duration such as <c>300 ms</c>; a number without a unit is refused, unless it is 0, because its meaning is not clear.</summary>
-    public TimeSpan Duration(string key, TimeSpan otherwise)
+    public TimeSpan Duration(string key, TimeSpan otherwise) => ValueOr(key, DurationAt, otherwise);
+
+    private TimeSpan DurationAt(string key)
     {
-        if (!Has(key))
-            return otherwise;
         var (text, number, unit) = Quantity(key);
         if (number is > 0 && unit.Length == 0)
             throw Fault(key, $"= {text} has no unit: write {text} ms, or another of ms, s, m, h, d");
@@ -95,10 +103,10 @@ internal sealed class SettingsBlock
     }
 
     /// <summary>A number of bytes, such as <c>65536</c> or <c>16 MiB</c>.</summary>
-    public long Bytes(string key, long otherwise)
+    public long Bytes(string key, long otherwise) => ValueOr(key, BytesAt, otherwise);
+
+    private long BytesAt(string key)
     {
-        if (!Has(key))
-            return otherwise;
         var (text, number, unit) = Quantity(key);
         if (number is not null && Units.Ambiguous(unit) is var (thousands, powersOf2))
             throw Fault(key, $"= {text} has two readings: write {number} {thousands} for thousands, or {number} {powersOf2} for powers of 1024");
@@ -117,10 +125,10 @@ internal sealed class SettingsBlock
     }
 
     /// <summary>A whole number.</summary>
-    public int Count(string key, int otherwise)
+    public int Count(string key, int otherwise) => ValueOr(key, CountAt, otherwise);
+
+    private int CountAt(string key)
     {
-        if (!Has(key))
-            return otherwise;
         var text = TextOf(key, _values[key]);
         return decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var count) && count == decimal.Truncate(count) && count is >= int.MinValue and <= int.MaxValue
             ? (int)count
@@ -128,7 +136,7 @@ internal sealed class SettingsBlock
     }
 
     /// <summary>A TCP port. Null when it is not set.</summary>
-    public int? Port(string key) => !Has(key) ? null : Count(key, 0) is >= 1 and <= 65_535 and var port ? port : throw Fault(key, $"= {Text(key, "")} is not a port: 1 to 65535");
+    public int? Port(string key) => !Has(key) ? null : CountAt(key) is >= 1 and <= 65_535 and var port ? port : throw Fault(key, $"= {Text(key, "")} is not a port: 1 to 65535");
 
     /// <summary>A host to listen on. Loopback when it is not set.</summary>
     public string Host(string key) => !Has(key) ? "127.0.0.1" : NodeAddress.TryParseHost(Text(key, ""), out var host, out var error) ? host : throw Fault(key, $"= {Text(key, "")} {error}");
@@ -145,10 +153,10 @@ internal sealed class SettingsBlock
         !Has(key) && otherwise is { } usual ? usual : words[Word(key, [.. words.Keys])];
 
     /// <summary>A part of the whole, from 0 to 1.</summary>
-    public double Share(string key, double otherwise)
+    public double Share(string key, double otherwise) => ValueOr(key, ShareAt, otherwise);
+
+    private double ShareAt(string key)
     {
-        if (!Has(key))
-            return otherwise;
         var text = TextOf(key, _values[key]);
         return double.TryParse(text, NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent, CultureInfo.InvariantCulture, out var share) && share <= 1
             ? share
@@ -156,10 +164,10 @@ internal sealed class SettingsBlock
     }
 
     /// <summary>on or off.</summary>
-    public bool Switch(string key, bool otherwise)
+    public bool Switch(string key, bool otherwise) => ValueOr(key, SwitchAt, otherwise);
+
+    private bool SwitchAt(string key)
     {
-        if (!Has(key))
-            return otherwise;
         var text = TextOf(key, _values[key]);
         return text.ToLowerInvariant() switch
         {
@@ -172,7 +180,7 @@ internal sealed class SettingsBlock
     /// <summary>The texts of a list such as <c>[n1, n2]</c>, or of a block that numbers them, as <c>members.0 = n1</c> does.</summary>
     public IReadOnlyList<string> List(string key)
     {
-        var value = _values[key];
+        var value = _values.GetValueOrDefault(key) ?? throw Fault(key, "is missing: write a list such as [n1, n2]");
         if (value.GetObject() is { Items: { Count: > 0 } items } && items.Keys.All(name => int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out _)))
             return [.. items.OrderBy(item => int.Parse(item.Key, CultureInfo.InvariantCulture)).Select(item => TextOf(key, item.Value))];
         if (Written(key) is { Origin: { Line: 0, File: var sectionKey } })
@@ -186,15 +194,35 @@ internal sealed class SettingsBlock
     public ConfigurationException Fault(string key, string what) => new($"{PathOf(key)} {what}{(Written(key) is { } written ? $" ({written.Origin})" : "")}");
 
     /// <summary>The block <paramref name="value"/>. Errors call it <paramref name="path"/>.</summary>
-    public static SettingsBlock Of(HoconValue value, string path, string[] known)
+    public static SettingsBlock Of(HoconValue value, string path, string[] known, Mistakes? mistakes = null)
     {
         if (!value.IsObject())
             throw new ConfigurationException($"{path} is not a block: write {path} {{ ... }}");
         var items = value.GetObject().Items.Where(item => !IsNull(item.Value)).ToDictionary();
-        if (known.Length > 0 && items.Keys.Order(StringComparer.Ordinal).FirstOrDefault(k => !known.Contains(k)) is { } unknown)
-            throw new ConfigurationException($"{path}.{unknown} is not a setting; {Nearest.Hint(unknown, known)}");
+        var found = mistakes ?? new Mistakes();
+        foreach (var unknown in items.Keys.Where(key => known.Length > 0 && !known.Contains(key)).Order(StringComparer.Ordinal).ToList())
+        {
+            found.Add($"{path}.{unknown} is not a setting; {Nearest.Hint(unknown, known)}");
+            if (Nearest.To(unknown, known) is { } meant)
+                items.TryAdd(meant, items[unknown]);        // otherwise it would be reported as missing too
+        }
 
-        return new SettingsBlock(path, items);
+        if (mistakes is null)
+            found.ThrowIfAny();
+        return new SettingsBlock(path, items) { Mistakes = mistakes };
+    }
+
+    private T ValueOr<T>(string key, Func<string, T> read, T otherwise)
+    {
+        try
+        {
+            return Has(key) ? read(key) : otherwise;
+        }
+        catch (ConfigurationException e) when (Mistakes is not null)
+        {
+            Mistakes.Add(e);
+            return otherwise;
+        }
     }
 
     /// <summary>True for <c>null</c>, which removes a setting of an included file.</summary>

@@ -24,20 +24,32 @@ internal sealed class EffectFeature : NodeFeature
 
     private static readonly TimeSpan ThreadIdleTimeout = TimeSpan.FromSeconds(20);
 
+    private readonly Type _handler;
+    private readonly string _name;
+
     public EffectFeature(Type handler, string name, EffectSettings? settings)
     {
         ArgumentNullException.ThrowIfNull(name);
         settings ??= new EffectSettings();
         if (settings.Flaw is { } flaw)
             throw Wrong(name, flaw);
+        _handler = handler;
+        _name = name;
         Steps = [StartStep.In(NodeStage.Application, system => Start(system, handler, name, settings))];
     }
 
     public override IEnumerable<StartStep> Steps { get; }
 
+    public override void RequireServices(IServiceProvider services, Config hocon)
+    {
+        var isRegistered = services.GetService<IServiceProviderIsService>()?.IsService(_handler) is true;
+        if (!isRegistered && ConstructorCheck.Lack(_handler, services) is { } lack)
+            throw Wrong(_name, lack);
+    }
+
     private static ConfigurationException Wrong(string name, string flaw) => new($"the effect handler for '{name}': {flaw}");
 
-    private static void Start(ActorSystem system, Type handler, string name, EffectSettings settings)
+    private void Start(ActorSystem system, Type handler, string name, EffectSettings settings)
     {
         if (IHostedNode.Of(system).Node is not DiskNode node)
             throw Wrong(name, "a client node holds no effects: add the handler to the nodes with a disk");
@@ -53,9 +65,7 @@ internal sealed class EffectFeature : NodeFeature
 
         var services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
         var scopes = services.GetRequiredService<IServiceScopeFactory>();
-        var isRegistered = services.GetService<IServiceProviderIsService>()?.IsService(handler) is true;
-        if (!isRegistered && ConstructorCheck.Lack(handler, services) is { } lack)
-            throw Wrong(name, lack);
+        RequireServices(services, system.Settings.Config);      // WithEffectHandler has no planner
         var threads = new HandlerScheduler(int.CreateSaturating((long)settings.MaxConcurrency + ExtraThreads), ThreadIdleTimeout);
         var calls = (ICalls)Activator.CreateInstance(typeof(Calls<,>).MakeGenericType(effect, command), handler, scopes, codec, threads)!;
         var worker = node.AddEffectHandler(name, settings, calls.HandleAsync, Logging.GetLogger(system, handler))

@@ -341,8 +341,21 @@ public sealed partial class ReplicationOptions
     /// <summary>The added groups, and the directory's group if one of them needs it or its members are set.</summary>
     private List<GroupSettings> Groups(IReadOnlyList<NodeId> nodes)
     {
-        var groups = _groups.ConvertAll(g =>
-            NodeSettings.GroupOf(new GroupId(g.Name), g.Make, group => WithKnownMembers(g.With(group)), nodes, InitialNodes.Count > 0));
+        var mistakes = new Mistakes();
+        List<GroupSettings> groups = [];
+        foreach (var (name, make, with) in _groups)
+        {
+            try
+            {
+                groups.Add(NodeSettings.GroupOf(new(name), make, group => WithKnownMembers(with(group)), nodes, InitialNodes.Count > 0));
+            }
+            catch (Exception e) when (e is ArgumentException or ConfigurationException)
+            {
+                mistakes.Add(e as ConfigurationException ?? new ConfigurationException($"actors: {e.Message}", e));
+            }
+        }
+
+        mistakes.ThrowIfAny();
         if (DirectoryMembers.Count == 0 && !groups.Exists(g => g.Authority is ViewAuthority.Directory))
             return groups;
         List<NodeId> members = DirectoryMembers.Count > 0 ? [.. DirectoryMembers.Select(m => new NodeId(m))] : FewNodes();

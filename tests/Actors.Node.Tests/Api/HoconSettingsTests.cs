@@ -65,7 +65,7 @@ public sealed class HoconSettingsTests
     {
         var complaint = Complaint($"{path} = {value}".Replace(AnyName, "any", StringComparison.Ordinal));
         var expected = (answer + Known).Replace(AnyName, "any", StringComparison.Ordinal);
-        return complaint.StartsWith(expected, StringComparison.Ordinal) ? complaint[expected.Length..].Split(", ") : null;
+        return complaint.StartsWith(expected, StringComparison.Ordinal) ? complaint[expected.Length..].Split(" | ")[0].Split(", ") : null;
     }
 
     private static string Complaint(string setting)

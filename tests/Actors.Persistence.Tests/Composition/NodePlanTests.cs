@@ -10,6 +10,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Persistence.Tests.Composition;
@@ -33,6 +34,22 @@ public sealed class NodePlanTests
 
         Assert.All([.. tooSmall, "'No Name'", "'abstract'", "ReadOnly"], mistake => Assert.Contains(mistake, line));
         Assert.DoesNotContain('\n', line);
+        Assert.False(Directory.Exists(_folder));
+    }
+
+    [Theory]
+    [InlineData("memory=much", "zome=a", "sedes=b", "http:port=0", "groups:a:commit=x", "groups:b:kick-after=1", "groups:b:max-tokens=x")]
+    [InlineData("groups:a:max-sessions=0", "groups:b:max-pending-entries=0")]
+    public async Task Wrong_settings_of_several_blocks_are_named_together_with_a_missing_service(params string[] wrong)
+    {
+        string[] settings = [.. DiaryApp.NodeSettings(0, Ports.Free(1), _folder), .. wrong.Select(setting => $"Actors:{setting}")];
+        await using var app = new DiaryApp("Production", settings, builder =>
+            builder.AddActors("diary", all => all.AddEntity<Diary>("diaries")).Services.RemoveAll<Signature>());
+
+        var line = (await Assert.ThrowsAsync<ConfigurationException>(app.StartAsync)).Message;
+
+        Assert.All(wrong, setting => Assert.Contains(setting.Split(':', '=')[^2], line));
+        Assert.Contains("Diary needs a Signature", line);
         Assert.False(Directory.Exists(_folder));
     }
 

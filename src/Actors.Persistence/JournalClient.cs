@@ -367,7 +367,9 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
             parts.Write(command);
         }
 
-        var reply = await AskAsync(left => group.SubmitOwnedAsync(command.Memory, timeout: left), isRead: false).ConfigureAwait(false);
+        // An election with one slow sync looks like a lost quorum. An unknown outcome would stop the persistent actor.
+        var reply = await AskAsync(left => group.SubmitOwnedAsync(command.Memory, timeout: left, awaitsQuorum: true), isRead: false)
+            .ConfigureAwait(false);
         Batches.SyncsSlowly = reply.SyncsSlowly;
         return reply.Payload;
     }

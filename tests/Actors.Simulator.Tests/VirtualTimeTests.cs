@@ -147,6 +147,23 @@ public sealed class VirtualTimeTests
     public Task A_worker_with_its_own_Akka_and_a_client_node_reach_a_deadline_through_a_restart() =>
         Simulate.ApplicationAsync<Wallet>(WorkerAsync, Once with { Arguments = ["--Shape=worker"] });
 
+    [Fact]
+    public Task A_write_outlasts_a_short_loss_of_the_quorum() => Simulate.ApplicationAsync<Wallet>(ShortOutageAsync, Once);
+
+    private static async Task ShortOutageAsync(SimulatedCluster cluster)
+    {
+        await cluster.StartAsync(faults: 0);
+        await DepositAsync();
+
+        var stall = cluster.InjectAsync(FaultKind.DiskStall, TimeSpan.FromSeconds(4), cluster.Nodes);
+
+        Assert.All(await DepositAsync(), balance => Assert.Equal(2, balance));
+        await stall;
+
+        Task<int[]> DepositAsync() => cluster.Nodes[0].CallAsync(all => Task.WhenAll(Enumerable.Range(0, 9).Select(
+            async id => (int)await all.GetRequiredService<Entities<Wallet>>()[$"{id}"].Ask(new Deposit(Guid.CreateVersion7())))));
+    }
+
     private static async Task HoldForDaysAsync(SimulatedCluster cluster)
     {
         await cluster.StartAsync(faults: 0);

@@ -46,6 +46,9 @@ internal sealed class AdaptiveTimeout(IClock clock, TimeSpan calmTimeout)
 
     public TimeSpan Timeout { get; private set; } = calmTimeout;
 
+    /// <summary>For a wait that counts only the time in which this process runs. Its past pauses do not lengthen it.</summary>
+    public TimeSpan RunningTimeout { get; private set; } = calmTimeout;
+
     public TimeSpan AnsweredAt { get; private set; } = clock.Elapsed;
 
     /// <summary>The further time for members that have not read since the last answer. It follows the wait for that answer.</summary>
@@ -74,6 +77,7 @@ internal sealed class AdaptiveTimeout(IClock clock, TimeSpan calmTimeout)
 
         // Each change costs an entry in the log, so the timeout moves in steps.
         Timeout = hasDebugger ? DebuggerTimeout : CalmTimeout * Math.Round(3 * wanted / CalmTimeout) / 3;
+        RunningTimeout = hasDebugger ? DebuggerTimeout : Clamp(TimeoutPerDelay * _usualDelay, forLoad, MaxStretch * CalmTimeout);
         return Clamp(gap, TimeSpan.Zero, LongestTick);
     }
 

@@ -111,10 +111,18 @@ internal sealed class FastFailover : IExtension
     private void OnPublished(object news)
     {
         if (news is ThisActorSystemQuarantinedEvent quarantine && Matters(quarantine.RemoteAddress))
-            _isQuarantined = true;
-        else if (news is ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down })
+            OnQuarantine();
+        else if (news is ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down } or ClusterEvent.MemberJoined)
             _accelerator.Begin();
         _wake.Set();
+    }
+
+    // Akka may take a late connection of the previous process for the newer one, and then quarantines this process for days.
+    private void OnQuarantine()
+    {
+        _isQuarantined = true;
+        if (_members.All.Count == 0)
+            _renewer.GiveUp("a member has quarantined this process before its join");
     }
 
     private void Run()

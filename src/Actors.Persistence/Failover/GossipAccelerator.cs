@@ -5,7 +5,7 @@ using Akka.Cluster.Sharding;
 
 namespace Actors.Persistence.Failover;
 
-/// <summary>Lets Akka's timers for gossip, removals and sharding's retries tick quickly, but only for a moment after a verdict.</summary>
+/// <summary>Lets Akka's timers for gossip, removals and sharding's retries tick quickly, for a moment after a verdict or a join.</summary>
 /// <remarks>
 /// Short intervals in the settings would cost processor time at rest, congest a busy cluster, and hurry the orderly hand-overs too.
 /// Akka's ticks are not public. If a later Akka lacks one, a failover takes some seconds longer, and is as safe.

@@ -109,11 +109,20 @@ internal sealed class LeaseRenewer
             _poolWait = poolWaits ? _poolWait + passed : TimeSpan.Zero;
             _policy.NoteRefusals();
             _selfWatch.Tick(passed, hasBrokenLink: Roster?.BrokenLinks.Any() is true);
-            if (!HasEnded && _selfWatch.Overdue is { } overdue)
-            {
-                Overdue = overdue;
-                End();
-            }
+            if (_selfWatch.Overdue is { } overdue)
+                GiveUp(overdue);
+        }
+    }
+
+    /// <summary>Ends this member in a state that only a new process can leave.</summary>
+    public void GiveUp(string reason)
+    {
+        lock (_lock)
+        {
+            if (HasEnded)
+                return;
+            Overdue = reason;
+            End();
         }
     }
 

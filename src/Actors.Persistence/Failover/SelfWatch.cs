@@ -24,15 +24,13 @@ internal sealed class SelfWatch(IMembers members, AdaptiveTimeout times)
     {
         get
         {
-            if (_ignored > Timeout)
+            if (_ignored > WithGossip(times.RunningTimeout))
                 return "the member that has welcomed this one is gone, and has not told the others";
-            if (_stalled > TimeoutsOfTransition * Timeout)
+            if (_stalled > TimeoutsOfTransition * WithGossip(times.Timeout))
                 return $"this member is still {_progress.Status} after {_stalled.TotalSeconds:f0} s, although it reaches all others";
             return null;
         }
     }
-
-    private TimeSpan Timeout => new(Math.Max(times.Timeout.Ticks, GossipsPerTimeout * members.GossipInterval.Ticks));
 
     /// <param name="passed">See <see cref="AdaptiveTimeout.OnTick"/>.</param>
     /// <param name="hasBrokenLink">True while the roster has one. Akka does not tell a member that others miss it.</param>
@@ -50,6 +48,8 @@ internal sealed class SelfWatch(IMembers members, AdaptiveTimeout times)
         _stalled = isStalled ? _stalled + passed : TimeSpan.Zero;
         _progress = (status, all.Count);
     }
+
+    private TimeSpan WithGossip(TimeSpan timeout) => new(Math.Max(timeout.Ticks, GossipsPerTimeout * members.GossipInterval.Ticks));
 
     private IEnumerable<string> MembersWith(JoinAck ack) =>
         members.All.Where(member => member.Value.Ack == ack && !member.Value.IsGone).Select(member => member.Key);

@@ -47,6 +47,8 @@ public static class ReplicationExtensions
 
     /// <summary>Submits a command without a copy, so its bytes must never change. The token is still copied.</summary>
     internal static Task<GroupReply> SubmitOwnedAsync(
-        this IReplicatedGroup group, ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
-        group is GroupHandle handle ? handle.SubmitOwnedAsync(command, token, timeout) : group.SubmitAsync(command, token, timeout);
+        this IReplicatedGroup group, ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null,
+        bool awaitsQuorum = false) => group is GroupHandle handle
+            ? handle.SubmitOwnedAsync(command, token, timeout, awaitsQuorum)
+            : group.SubmitAsync(command, token, timeout);
 }

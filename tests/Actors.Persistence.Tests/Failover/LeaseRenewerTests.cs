@@ -159,6 +159,15 @@ public sealed class LeaseRenewerTests
     }
 
     [Fact]
+    public void A_pause_of_a_half_joined_member_does_not_lengthen_its_wait()
+    {
+        HalfJoin(MemberStatus.Joining);
+        _world.Elapsed += 6 * Second;
+
+        Assert.Equal(3, SecondsUntilEnd());
+    }
+
+    [Fact]
     public void A_half_joined_member_waits_behind_a_broken_link_and_ends_when_that_has_healed()
     {
         HalfJoin(MemberStatus.Joining);

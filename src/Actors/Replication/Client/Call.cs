@@ -10,6 +10,9 @@ internal sealed record Submit(ReadOnlyMemory<byte> Command, ReadOnlyMemory<byte>
 {
     /// <summary>The caller's span, if a listener records it.</summary>
     public ActivityContext Trace { get; init; }
+
+    /// <summary>Without a quorum, a command that may be in the log waits for its timeout, and does not end as unknown.</summary>
+    public bool AwaitsQuorum { get; init; }
 }
 
 /// <summary>Local → client: end the session, if there is one. A later command opens another.</summary>
@@ -74,6 +77,9 @@ internal sealed class Call(RequestKind kind, ReadOnlyMemory<byte> token, ReadOnl
 
     /// <summary>The caller's span.</summary>
     public ActivityContext Trace { get; init; }
+
+    /// <inheritdoc cref="Submit.AwaitsQuorum"/>
+    public bool AwaitsQuorum { get; init; }
 
     public LogPosition Session { get; set; }
 

@@ -5,6 +5,8 @@ namespace Actors.Replication.Client;
 /// <summary>How a client handles replies, redirects and missing answers.</summary>
 internal sealed partial class GroupClient
 {
+    private static readonly TimeSpan QuorumPause = TimeSpan.FromMilliseconds(50);
+
     /// <summary>A client searches up to so many nodes in a plain circle.</summary>
     public const int FewNodes = 16;
 
@@ -353,8 +355,14 @@ internal sealed partial class GroupClient
         if (_registration is { } registration && registration.Number == number)
             DropRegistration();
         foreach (var call in _commands.All.Concat(_reads.Values).Where(c => c.Number == number || c.Number == 0).Concat(_queue).ToList())
-            Finish(call, Undecided(call, why));
-        foreach (var call in Outstanding().Where(c => number == 0 || c.Number < number))
+        {
+            if (call is { AwaitsQuorum: true, Open: > 0 })
+                call.RetryAt = Now + QuorumPause;
+            else
+                Finish(call, Undecided(call, why));
+        }
+
+        foreach (var call in Outstanding().Where(c => !c.AwaitsQuorum && (number == 0 || c.Number < number)))
             call.RetryAt = Now;
         _heardUpTo = _number;
         Resend();

@@ -24,6 +24,7 @@ internal sealed partial class GroupClient
         _postponed.Enqueue(new Call(call.Kind, call.Token, call.Payload, call.Deadline, call.Complete)
         {
             Trace = call.Trace,
+            AwaitsQuorum = call.AwaitsQuorum,
             RetryAt = retryAt,
         });
     }

@@ -183,7 +183,8 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             var complete = Charge(_commandBudget, m.Command, m.Complete);
             var deadline = Deadline(m.Timeout);
             var sendBy = m.IsOperation ? deadline : deadline - ((m.Timeout ?? _settings.RequestTimeout) / 2);
-            _queue.AddLast(new Call(kind, m.Token, m.Command, deadline, complete) { Trace = m.Trace, SendBy = sendBy });
+            _queue.AddLast(
+                new Call(kind, m.Token, m.Command, deadline, complete) { Trace = m.Trace, SendBy = sendBy, AwaitsQuorum = m.AwaitsQuorum });
             PumpSoon();
         }
     }

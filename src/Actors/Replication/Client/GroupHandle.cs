@@ -53,11 +53,12 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
         SubmitOwnedAsync(command.ToArray(), token, timeout);
 
     /// <inheritdoc cref="ReplicationExtensions.SubmitOwnedAsync"/>
-    public Task<GroupReply> SubmitOwnedAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token, TimeSpan? timeout)
+    public Task<GroupReply> SubmitOwnedAsync(
+        ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token, TimeSpan? timeout, bool awaitsQuorum = false)
     {
         var done = NewRequest();
         var span = UntracedWork.IsRunning ? null : Tracing.StartClient(id);
-        client(new Submit(command, token.ToArray(), timeout, Complete) { Trace = span?.Context ?? default });
+        client(new Submit(command, token.ToArray(), timeout, Complete) { Trace = span?.Context ?? default, AwaitsQuorum = awaitsQuorum });
         return done.Task;
 
         void Complete(GroupReply reply)

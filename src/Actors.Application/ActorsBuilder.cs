@@ -17,6 +17,8 @@ namespace Actors;
 /// <remarks>Unless a switch says otherwise, it is on after <c>AddActors</c>, and off after <c>AddReplication</c>.</remarks>
 public sealed class ActorsBuilder
 {
+    private bool? _directCalls;
+
     internal ActorsBuilder(bool isNewApplication)
     {
         IsNewApplication = isNewApplication;
@@ -30,6 +32,14 @@ public sealed class ActorsBuilder
     /// <summary>Akka.Remote sends and receives many messages with one system call.</summary>
     /// <inheritdoc cref="TransportHosting.WithBufferedTransport" path="/remarks"/>
     public bool BufferedTransport { get; set; }
+
+    /// <summary>Calls of entities take connections of their own, at the port of Akka.Remote. A shard's move then loses none.</summary>
+    /// <remarks>It needs <see cref="BufferedTransport"/>, and is off by default without that.</remarks>
+    public bool DirectCalls
+    {
+        get => _directCalls ?? (IsNewApplication && BufferedTransport);
+        set => _directCalls = value;
+    }
 
     /// <summary>Peers cannot deploy actors or name types. So each message between nodes needs a name, or a serializer of its own.</summary>
     public bool RestrictRemoting { get; set; }

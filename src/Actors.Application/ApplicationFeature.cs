@@ -10,6 +10,12 @@ namespace Actors;
 /// <summary>The serializers and the log of an application. It comes before the node, so a wrong type leaves no data folder.</summary>
 internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvider services) : NodeFeature
 {
+    private const string Defaults = """
+        akka.actor.ask-timeout = 10s
+        akka.remote.system-message-ack-piggyback-timeout = 1s
+        akka.scheduler.implementation = "Actors.TicklessScheduler, Actors.Application"
+        """;
+
     private const string PluginsInMemory = """
         akka.persistence.journal.plugin = akka.persistence.journal.replicated
         akka.persistence.snapshot-store.plugin = akka.persistence.snapshot-store.replicated
@@ -28,7 +34,7 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
         if (_tool is not null)
             akka.AddHocon(PluginsInMemory, HoconAddMode.Prepend);
         if (declared.IsNewApplication)
-            akka.AddHocon("akka.actor.ask-timeout = 10s", HoconAddMode.Append).WithHostLogging(_loggers);
+            akka.AddHocon(Defaults, HoconAddMode.Append).WithHostLogging(_loggers);
         declared.Assemblies.Declare(akka, declared.Names, writesPlainValues: _needsNames).RequiresNames = declared.RequireNames;
         if (declared.RestrictRemoting)
             akka.WithRestrictedRemoting();

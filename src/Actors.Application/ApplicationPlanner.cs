@@ -1,3 +1,4 @@
+using Actors.Calls;
 using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.Persistence;
@@ -73,11 +74,21 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
             Add(() => new ImportFeature(database, options, _plan, akka.Hocon()));
     }
 
+    private void AddDirectCalls()
+    {
+        var hasPeers = _plan.Kind is NodeKind.Node or NodeKind.Client && HasCluster;
+        if (declared.DirectCalls && !declared.BufferedTransport)
+            _mistakes.Add("DirectCalls needs BufferedTransport: turn both on, or DirectCalls off");
+        else if (declared.DirectCalls && hasPeers && declared.Entities.Count > 0)
+            Add(() => new DirectCallsFeature(declared.Entities.Values));
+    }
+
     private void AddDeclarations()
     {
         var lacksCluster = _plan.Kind is not null && !HasCluster;
         if (lacksCluster && declared.Entities.Values.FirstOrDefault() is { } entity)
             _mistakes.Add($"actors.address is missing: the entity '{entity}' needs an Akka cluster, and so an address");
+        AddDirectCalls();
         foreach (var make in declared.Features)
             Add(() => make(services));
         if (HasCluster && !IsTest)

@@ -61,6 +61,8 @@ public static class PersistTrace
             var payload = persistent.Payload is Akka.Persistence.Journal.Tagged tagged ? tagged.Payload : persistent.Payload;
             if (payload is not null && Parents.Remove(payload, out var parent))
                 parents.Add(parent.Value);
+            else if (ActivityContext.TryParse((persistent.Sender as ITracedSender)?.TraceParent, traceState: null, out var caller))
+                parents.Add(caller);
         }
 
         return [.. parents.Distinct().OrderByDescending(parent => Tracing.IsRecorded(parent))];

@@ -77,6 +77,23 @@ public sealed class ColdJournalTests
     }
 
     [Fact]
+    public async Task A_near_group_gets_one_command_at_a_time()
+    {
+        var sent = 0;
+        var never = new TaskCompletionSource<ReadOnlyMemory<byte>>().Task;
+        var answer = Task.FromResult<ReadOnlyMemory<byte>>(new byte[16]);
+        var batches = new WriteBatches(_ => ++sent == 1 ? answer : never, new StoppedTime());
+        var command = new Wire.ByteWriter();
+        command.Byte((byte)JournalRequest.Write);
+        await batches.SubmitAsync("first", command);
+
+        for (var id = 0; id < 8; id++)
+            _ = batches.SubmitAsync($"{id}", command);
+
+        Assert.Equal(2, sent);
+    }
+
+    [Fact]
     public void The_heartbeats_of_fast_failover_are_never_prefetched_because_they_change_a_field() =>
         Assert.Equal(QueryReads.InPlace, new JournalMachine().ReadsOf([(byte)JournalRequest.ReadGroups]));
 
@@ -116,5 +133,13 @@ public sealed class ColdJournalTests
         return lines;
 
         static string LineOf(StoredEvent stored) => $"{stored.Id} {stored.Number} {stored.Event.Content.Bytes.Length}";
+    }
+
+    private sealed class StoppedTime : TimeProvider
+    {
+        public override long GetTimestamp() => 0;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
     }
 }

@@ -1,11 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
+using Actors.Persistence;
 using Akka.Actor;
 
 namespace Actors;
 
 /// <summary>The <c>Sender</c> that an entity sees for an ask. It knows whether the ask has its reply, and lets each reply travel.</summary>
 /// <param name="arrival">When the request has left the mailbox, by the scheduler's clock.</param>
-internal sealed class AskSender(IActorRef asker, object request, EntityQueue owner, TimeSpan arrival) : ForwardingRef(asker)
+internal sealed class AskSender(IActorRef asker, object request, EntityQueue owner, TimeSpan arrival) : ForwardingRef(asker), ITracedSender
 {
     private volatile object? _openRequest = request;
     private volatile bool _isHandedOn;
@@ -20,6 +21,8 @@ internal sealed class AskSender(IActorRef asker, object request, EntityQueue own
         }
     }
 
+    public string? TraceParent => (Target as ITracedSender)?.TraceParent;
+
     public EntityQueue Owner => owner;
 
     public TimeSpan Arrival => arrival;
@@ -30,7 +33,15 @@ internal sealed class AskSender(IActorRef asker, object request, EntityQueue own
     public bool WaitsForEntity => _openRequest is not null && !_isHandedOn;
 
     /// <summary>The sender of an ask is a temporary actor, on any node and in any release.</summary>
-    public static bool IsAsk([NotNullWhen(true)] IActorRef? sender) => sender?.Path is { Depth: 2, Parent.Name: "temp" };
+    public static bool IsAsk([NotNullWhen(true)] IActorRef? sender) =>
+        sender is ICaller || sender?.Path.Parent is { Depth: 1, Name: "temp" } or { Depth: 2, Name: CallTable.Name, Parent.Name: "temp" };
+
+    /// <summary>The sender of the ask itself, for a request that the entity forwards to another node.</summary>
+    public IActorRef HandOn()
+    {
+        _isHandedOn = true;
+        return Target is AskSender earlier ? earlier.HandOn() : Target;
+    }
 
     /// <summary>Does nothing if the entity has replied.</summary>
     public void Fail(EntityFailure failure)

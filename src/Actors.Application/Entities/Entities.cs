@@ -9,6 +9,7 @@ namespace Actors;
 public sealed class Entities<TEntity>(ActorSystem system) where TEntity : ActorBase
 {
     private readonly RegionClient _client = RegionClient.Of<TEntity>(system);
+    private readonly string _className = typeof(TEntity).Name;
 
     /// <summary>The shard region, for Akka's own messages such as <c>GetShardRegionState</c>.</summary>
     /// <exception cref="InvalidOperationException">Akka has not started yet.</exception>
@@ -21,7 +22,7 @@ public sealed class Entities<TEntity>(ActorSystem system) where TEntity : ActorB
     {
         get
         {
-            EntityIds.Check(typeof(TEntity).Name, id);
+            EntityIds.Check(_className, id);
             return new EntityRef(id, _client);
         }
     }

@@ -10,7 +10,7 @@ namespace Actors;
 /// <remarks>Otherwise the mistake would show only in production, as a timeout.</remarks>
 internal sealed class MessageCheck(ActorSystem system)
 {
-    private const string FrameSize = "akka.remote.dot-netty.tcp.maximum-frame-size";
+    public const string FrameSize = "akka.remote.dot-netty.tcp.maximum-frame-size";
 
     /// <summary>About what Akka.Remote adds to a message, with the paths of its sender and its recipient.</summary>
     private const int EnvelopeBytes = 1_000;
@@ -19,6 +19,9 @@ internal sealed class MessageCheck(ActorSystem system)
     public bool IsOnSingleNode { get; } = NodePlan.Of(system).Kind is NodeKind.Development or NodeKind.Test;
 
     private long? FrameBytes => field ??= system.Settings.Config.GetByteSize(FrameSize);
+
+    public static SerializationException TooLarge(object? message, int bytes) =>
+        new($"{message?.GetType().Name} has {bytes} bytes: make it smaller, or raise {FrameSize}");
 
     /// <exception cref="SerializationException">Another node could not get the message.</exception>
     public T Pass<T>(T message)
@@ -70,7 +73,7 @@ internal sealed class MessageCheck(ActorSystem system)
     {
         var bytes = StoredOnlyJson.AsMessage(() => system.Serialization.Serialize(message));
         if (bytes.Length > FrameBytes - EnvelopeBytes)
-            throw new SerializationException($"{message.GetType().Name} has {bytes.Length} bytes: make it smaller, or raise {FrameSize}");
+            throw TooLarge(message, bytes.Length);
         return bytes;
     }
 

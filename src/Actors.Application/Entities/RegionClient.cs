@@ -1,5 +1,4 @@
 using Actors.Persistence;
-using Actors.Replication.Operations;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Event;
@@ -18,6 +17,8 @@ internal sealed class RegionClient(ActorSystem system, string entity, Task<IActo
 
     public IActorRef Region => region.IsCompletedSuccessfully ? region.Result : throw NotStarted();
 
+    private CallTable Calls => field ??= CallTable.Of(system);
+
     private ILoggingAdapter Log => field ??= Logging.GetLogger(system, typeof(EntityRef));
 
     public static RegionClient Of<TEntity>(ActorSystem system) =>
@@ -31,44 +32,42 @@ internal sealed class RegionClient(ActorSystem system, string entity, Task<IActo
         Region.Tell(Envelope(id, message), sender);
     }
 
-    public async Task<TReply> AskAsync<TReply>(string id, object request, bool repeats, TimeSpan timeout, CancellationToken cancellation)
+    // Not async, because each state machine costs a read a few percent.
+    public Task<TReply> AskAsync<TReply>(string id, object request, bool repeats, TimeSpan timeout, CancellationToken cancellation)
     {
-        cancellation.ThrowIfCancellationRequested();
-        var envelope = Envelope(id, request);
+        if (cancellation.IsCancellationRequested)
+            return Task.FromCanceled<TReply>(cancellation);
+        if (!region.IsCompletedSuccessfully)
+            return AskAfterStartAsync<TReply>(id, request, repeats, timeout, cancellation);
         try
         {
-            var started = await region.WaitAsync(timeout, cancellation).ConfigureAwait(false);
-
-            // Akka throws the cause of a Status.Failure, unless the caller expects a status.
-            var reply = typeof(Status).IsAssignableFrom(typeof(TReply))
-                ? await SendAsync<TReply>(started, envelope, repeats, timeout, cancellation).ConfigureAwait(false)
-                : await SendAsync<object?>(started, envelope, repeats, timeout, cancellation).ConfigureAwait(false);
-            return _check.Pass(reply) switch
-            {
-                TReply expected => expected,
-                null => default!,
-                var other => throw new ArgumentException(
-                    $"{entity} '{id}' has answered {request.GetType().Name} with {other.GetType()}: reply with {typeof(TReply)}"),
-            };
+            if (timeout == TimeSpan.Zero && !repeats)
+                timeout = Timeout.InfiniteTimeSpan;     // as with Akka's Ask
+            if (timeout != Timeout.InfiniteTimeSpan)
+                ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
+            var envelope = Envelope(id, request);
+            var call = new EntityCall<TReply>(Calls, _check, entity) { Recipient = Region, Request = envelope, Repeats = repeats };
+            return call.RunAsync(timeout, cancellation);
         }
-        catch (TimeoutException) when (!region.IsCompleted)
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
-            throw NotStarted();
-        }
-        catch (AskTimeoutException e)
-        {
-            var unanswered = new AskTimeoutException($"{entity} '{id}' has not answered {request.GetType().Name}: {e.Message}");
-            throw repeats ? unanswered.With(FailureMark.Repeatable) : unanswered;
-        }
-        catch (OperationFailedException e)
-        {
-            e.With(FailureMark.MayBeApplied);       // it tells of a call that the entity has made, and not of its other work
-            throw;
+            return Task.FromException<TReply>(e);
         }
     }
 
-    private static Task<T> SendAsync<T>(IActorRef region, object envelope, bool repeats, TimeSpan timeout, CancellationToken stop) =>
-        repeats ? region.AskRepeating<T>(envelope, timeout, stop) : region.Ask<T>(envelope, timeout, stop);
+    private async Task<TReply> AskAfterStartAsync<TReply>(string id, object request, bool repeats, TimeSpan timeout, CancellationToken stop)
+    {
+        try
+        {
+            await region.WaitAsync(timeout, stop).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw NotStarted();
+        }
+
+        return await AskAsync<TReply>(id, request, repeats, timeout, stop).ConfigureAwait(false);
+    }
 
     private ShardingEnvelope Envelope(string id, object message)
     {

@@ -67,7 +67,7 @@ internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<F
         _ when failure.Has(FailureMark.InvalidEntityId) => true,
         _ when failure.Has(FailureMark.MayBeApplied) => false,
         OperationFailedException refusal => refusal.NotApplied,
-        _ => failure is RequestMemoryFullException,
+        _ => failure is RequestMemoryFullException or EntityFailedException { NotApplied: true },
     };
 
     private static string TextOf(Exception failure) =>

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
+using Actors.Hosting.Connections;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote.Transport;
@@ -17,6 +18,7 @@ internal sealed class SharedTransport : Transport
 
     private readonly Transport _inner;
     private readonly ClientConnections _clients;
+    private readonly SharedPort _port;
 
     /// <summary>Akka calls it with the block <c>akka.remote.dot-netty.tcp</c>.</summary>
     public SharedTransport(ActorSystem system, Config config)
@@ -26,6 +28,8 @@ internal sealed class SharedTransport : Transport
         _inner = (Transport)Activator.CreateInstance(type, Flags, null, [system, config], null)!;
         (System, Config, SchemeIdentifier, MaximumPayloadBytes) = (system, config, _inner.SchemeIdentifier, _inner.MaximumPayloadBytes);
         _clients = ClientConnections.Of(system);
+        _port = SharedPort.Of(system);
+        _port.Transport = _inner;
     }
 
     /// <summary>HOCON that puts this class in front of the transport in <paramref name="config"/>.</summary>
@@ -54,30 +58,34 @@ internal sealed class SharedTransport : Transport
         _ = PassOnAsync();
         return (address, akka);
 
-        async Task PassOnAsync() => inner.TrySetResult(new Acceptor(await akka.Task.ConfigureAwait(false), _clients));
+        async Task PassOnAsync() => inner.TrySetResult(new Acceptor(await akka.Task.ConfigureAwait(false), this));
     }
 
     private static string? InnerOf(Config config) =>
         config.IsEmpty ? null : config.GetString($"{Tcp}.{Inner}") ?? config.GetString($"{Tcp}.transport-class");
 
-    private sealed class Acceptor(IAssociationEventListener akka, ClientConnections clients) : IAssociationEventListener
+    private IHandleEventListener? ReaderFor(ByteString firstFrame, AssociationHandle connection) =>
+        ClientFrames.IdIn(firstFrame) is { } id ? _clients.Add(id, connection) : _port.Accept?.Invoke(firstFrame, connection);
+
+    private sealed class Acceptor(IAssociationEventListener akka, SharedTransport owner) : IAssociationEventListener
     {
         public void Notify(IAssociationEvent ev) =>
-            akka.Notify(ev is InboundAssociation inbound ? new InboundAssociation(new Accepted(inbound.Association, clients)) : ev);
+            akka.Notify(ev is InboundAssociation inbound ? new InboundAssociation(new Accepted(inbound.Association, owner)) : ev);
     }
 
-    /// <summary>A connection belongs to Akka.Remote, which also closes a silent one, unless its first frame is a client node's.</summary>
+    /// <summary>A connection belongs to Akka.Remote, which also closes a silent one, unless its first frame is one of ours.</summary>
     private sealed class Accepted : AssociationHandle, IHandleEventListener
     {
         private readonly AssociationHandle _inner;
-        private readonly ClientConnections _clients;
+        private readonly SharedTransport _owner;
         private IHandleEventListener _reader = null!;
         private bool _hasFrame;
         private volatile bool _isTaken;
 
-        public Accepted(AssociationHandle inner, ClientConnections clients) : base(inner.LocalAddress, inner.RemoteAddress)
+        public Accepted(AssociationHandle inner, SharedTransport owner) : base(inner.LocalAddress, inner.RemoteAddress)
         {
-            (_inner, _clients) = (inner, clients);
+            _inner = inner;
+            _owner = owner;
             _ = ReadAsync();
         }
 
@@ -92,11 +100,11 @@ internal sealed class SharedTransport : Transport
 
         public void Notify(IHandleEvent ev)
         {
-            if (!_hasFrame && ev is InboundPayload first && ClientFrames.IdIn(first.Payload) is { } id)
+            if (!_hasFrame && ev is InboundPayload first && _owner.ReaderFor(first.Payload, _inner) is { } reader)
             {
                 _isTaken = true;
                 _reader.Notify(new Disassociated(DisassociateInfo.Shutdown));
-                _reader = _clients.Add(id, _inner);
+                _reader = reader;
             }
             else
             {

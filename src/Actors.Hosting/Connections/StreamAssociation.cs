@@ -11,7 +11,7 @@ namespace Actors.Hosting.Connections;
 internal sealed class StreamAssociation : AssociationHandle
 {
     /// <summary>With so many unsent bytes, Akka.Remote keeps further messages and tries again.</summary>
-    private const int MaxWaitingBytes = 16 << 20;
+    public const int MaxWaitingBytes = 16 << 20;
 
     private const int BatchBytes = 64 << 10;
 
@@ -27,10 +27,18 @@ internal sealed class StreamAssociation : AssociationHandle
 
     public Task Closed { get; }
 
-    public override bool Write(ByteString payload)
+    /// <summary>While the thread pool is busy, a write goes to the end of its queue so many times, and takes more frames along.</summary>
+    public int LateTurns { get; set; }
+
+    public bool IsFull => Interlocked.Read(ref _waitingBytes) > MaxWaitingBytes;
+
+    private bool IsWorthWaiting => ThreadPool.PendingWorkItemCount > 1 && Interlocked.Read(ref _waitingBytes) < BatchBytes;
+
+    public override bool Write(ByteString payload) => !IsFull && Enqueue(payload);
+
+    /// <summary>Also takes a frame when the queue is full. False when the connection is closed.</summary>
+    public bool Enqueue(ByteString payload)
     {
-        if (Interlocked.Read(ref _waitingBytes) > MaxWaitingBytes)
-            return false;
         Interlocked.Add(ref _waitingBytes, payload.Length);
         return _waiting.Writer.TryWrite(payload);
     }
@@ -60,6 +68,8 @@ internal sealed class StreamAssociation : AssociationHandle
         {
             while (await _waiting.Reader.WaitToReadAsync().ConfigureAwait(false))
             {
+                for (var turn = 0; turn < LateTurns && IsWorthWaiting; turn++)
+                    await Task.Yield();
                 batch.Truncate(0);
                 while (batch.Length < BatchBytes && _waiting.Reader.TryRead(out var frame))
                 {
@@ -81,14 +91,22 @@ internal sealed class StreamAssociation : AssociationHandle
         // An actor completes this task, and its thread must not do the reading.
         var akka = await ReadHandlerSource.Task.ConfigureAwait(false);
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var head = new byte[4];
-        var buffered = new BufferedStream(stream, BatchBytes);      // one system call brings many frames
+        var buffer = new byte[BatchBytes];      // one system call brings many frames
+        var unread = Memory<byte>.Empty;
         try
         {
             while (true)
             {
-                await buffered.ReadExactlyAsync(head).ConfigureAwait(false);
-                var length = BinaryPrimitives.ReadInt32LittleEndian(head);
+                while (unread.Length < sizeof(int))
+                {
+                    unread.CopyTo(buffer);
+                    var count = await stream.ReadAsync(buffer.AsMemory(unread.Length)).ConfigureAwait(false);
+                    if (count == 0)
+                        return;
+                    unread = buffer.AsMemory(0, unread.Length + count);
+                }
+
+                var length = BinaryPrimitives.ReadInt32LittleEndian(unread.Span);
                 if (length < 0 || length > maxFrameBytes)
                 {
                     var fault = $"a frame has {length} bytes, and akka.remote.dot-netty.tcp.maximum-frame-size is {maxFrameBytes}";
@@ -97,7 +115,11 @@ internal sealed class StreamAssociation : AssociationHandle
                 }
 
                 var frame = new byte[length];
-                await buffered.ReadExactlyAsync(frame).ConfigureAwait(false);
+                var buffered = Math.Min(length, unread.Length - sizeof(int));
+                unread.Slice(sizeof(int), buffered).CopyTo(frame);
+                unread = unread[(sizeof(int) + buffered)..];
+                if (buffered < length)
+                    await stream.ReadExactlyAsync(frame.AsMemory(buffered)).ConfigureAwait(false);
                 if (length > 0)
                     akka.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(frame)));
             }

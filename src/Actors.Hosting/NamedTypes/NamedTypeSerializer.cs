@@ -115,7 +115,11 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
 
     private abstract class NamedType(Declaration declaration)
     {
+        private bool? _isPlain;
+
         public string Name => declaration.Name;
+
+        protected bool IsPlain => _isPlain ??= declaration.Options.Codec == JsonCodec.Default && PlainTypes.IsPlain(declaration.Type);
 
         public bool Refuses(Finding finding) => declaration.Options.Refuses(finding);
 
@@ -131,7 +135,8 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
             try
             {
                 var json = writing.EncodeUnchecked((T)value);
-                findings = writing.Check((T)value, json);
+                var needsReadBack = !StoredOnlyJson.IsMessage || !IsPlain || PlainTypes.MayHaveBrokenText(json);
+                findings = needsReadBack ? writing.Check((T)value, json) : [];
                 return json;
             }
             catch (CommandRejectedException e)

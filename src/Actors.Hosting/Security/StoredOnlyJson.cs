@@ -18,20 +18,24 @@ internal sealed class StoredOnlyJson(ExtendedActorSystem system, Config settings
 
     public override int Identifier => 1;
 
-    private static bool IsMessage =>
+    /// <summary>True while this thread converts a message between processes, and no stored value.</summary>
+    public static bool IsMessage =>
         IsTrial || InternalCurrentActorCellKeeper.Current?.Props.Type.Namespace is "Akka.Remote" or "Akka.Delivery.Internal";
 
     /// <summary>The reason why a type without a serializer of its own is not sent.</summary>
     public static string Unnamed(Type type) => $"{type} has no declared name: give it [Name(\"a-name\")], or put it into a record with one";
 
-    /// <summary>Runs a conversion under the rules of a message between processes, to learn whether it could travel.</summary>
-    public static T AsMessage<T>(Func<T> convert)
+    /// <summary>Runs a conversion under the rules of a message between processes.</summary>
+    public static T AsMessage<T>(Func<T> convert) => AsMessage(convert, static run => run());
+
+    /// <inheritdoc cref="AsMessage{T}(Func{T})"/>
+    public static T AsMessage<TState, T>(TState state, Func<TState, T> convert)
     {
         var wasTrial = IsTrial;
         IsTrial = true;
         try
         {
-            return convert();
+            return convert(state);
         }
         finally
         {

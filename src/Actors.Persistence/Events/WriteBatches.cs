@@ -8,14 +8,20 @@ namespace Actors.Persistence;
 
 /// <summary>Sends the writes of many actors as one command. Each write has its own answer.</summary>
 /// <remarks>
-/// A write waits only while others are in flight, and until as many wait as fly. So a single actor never waits. With slow syncs,
-/// fewer are enough: see <see cref="SlowSyncBatch"/>.
+/// A write waits only while others are in flight, so a single actor never waits. A near group with quick syncs gets one command at
+/// a time. A far one gets the next when as many wait as fly. With slow syncs, fewer are enough: see <see cref="SlowSyncBatch"/>.
 /// </remarks>
 internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> submit, TimeProvider time)
 {
     private const int MaxWrites = 120;
     private const int MaxBytes = 48 << 10;
     private const int AnswerBytes = 1 + sizeof(long);
+
+    /// <summary>After one answer within the linger, the group counts as near for so many commands. Load slows the others.</summary>
+    private const int NearCommands = 1_000;
+
+    /// <summary>The longest wait for a near group's command in flight.</summary>
+    private static readonly TimeSpan NearLinger = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The longest wait for other writes. Without it, a write to a far group would wait for a second round trip.</summary>
     /// <remarks>A busy node has long round trips too. With a shorter wait, it would pay for a command every few writes.</remarks>
@@ -29,12 +35,15 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
     private ITimer? _timer;
     private int _bytes;
     private int _flying;
+    private int _nearCommands;
     private long? _refusedAt;
 
     /// <inheritdoc cref="GroupReply.SyncsSlowly"/>
     public bool SyncsSlowly { get; set; }
 
-    private int Enough => Math.Min(SyncsSlowly ? SlowSyncBatch.For(_flying) : _flying, MaxWrites);
+    private int Enough => KeepsOneInFlight ? MaxWrites : Math.Min(SyncsSlowly ? SlowSyncBatch.For(_flying) : _flying, MaxWrites);
+
+    private bool KeepsOneInFlight => _flying > 0 && _nearCommands > 0 && !SyncsSlowly;
 
     /// <param name="command">A whole <see cref="JournalRequest.Write"/>.</param>
     /// <returns>The answer to that command.</returns>
@@ -50,7 +59,7 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
             if (_waiting.Count >= Enough || (_refusedAt is { } then && time.GetElapsedTime(then) < Pause))
                 Send();
             else
-                _timer ??= time.CreateTimer(_ => Flush(), null, Linger, Timeout.InfiniteTimeSpan);
+                _timer ??= time.CreateTimer(_ => Flush(), null, KeepsOneInFlight ? NearLinger : Linger, Timeout.InfiniteTimeSpan);
         }
 
         return write.Task;
@@ -103,6 +112,7 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
     private async Task SendAsync(List<Write> writes)
     {
         _flying += writes.Count;
+        var start = time.GetTimestamp();
         Activity.Current = SpanOf(writes);
         var sent = submit(writes is [var only] ? only.Command : Join(writes));
         await ((Task)sent).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -110,6 +120,7 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
         lock (_lock)
         {
             _flying -= writes.Count;
+            _nearCommands = time.GetElapsedTime(start) < Linger ? NearCommands : Math.Max(0, _nearCommands - 1);
             var isRefused = failure is OperationFailedException refusal && refusal.Outcome.IsPermanentFailure();
             if (writes.Count > 1 && isRefused)
             {

@@ -50,20 +50,39 @@ internal sealed class AskRepeater : IExtension
 
     public static AskRepeater Of(ActorSystem system) => system.WithExtension<AskRepeater, Id>();
 
-    /// <summary>Repeats a request that was just sent, until <paramref name="reply"/> completes.</summary>
-    public void Add(Task reply, Action send)
+    /// <summary>Repeats a request until <paramref name="reply"/> completes.</summary>
+    /// <param name="age">The time since it was sent.</param>
+    public void Add(Task reply, Action send, TimeSpan age = default)
     {
-        var now = Now;
-        var request = new Pending(reply, send, now);
+        var sent = Now - age;
+        var request = new Pending(reply, send, sent);
         lock (_lock)
         {
-            if (now < _staleUntil)
-                request.FollowRemoval(now, attemptsMade: 1);
+            if (sent < _staleUntil)
+                request.FollowRemoval(sent, attemptsMade: sent < _staleUntil - StaleRoutes ? 0 : 1);
             Earn(BudgetPerRequest);
             _pending.Add(request);
             if (_pending.Count == 1)
                 _timer.Change(Interval, Timeout.InfiniteTimeSpan);
         }
+    }
+
+    /// <summary>Requests that were answered at once earn their budget too.</summary>
+    public void AddAnswered(int requests)
+    {
+        lock (_lock)
+        {
+            Earn(requests * BudgetPerRequest);
+            PollRemoval(Now);
+        }
+    }
+
+    private void PollRemoval(TimeSpan now)
+    {
+        if (!_pollRemoval())
+            return;
+        _staleUntil = now + StaleRoutes;
+        _pending.ForEach(request => request.FollowRemoval(now, attemptsMade: 0));
     }
 
     private void Tick()
@@ -75,12 +94,7 @@ internal sealed class AskRepeater : IExtension
             Earn((now - _lastTick).TotalSeconds * BudgetPerSecond);
             _lastTick = now;
             _pending.RemoveAll(request => request.HasEnded(now));
-            if (_pollRemoval())
-            {
-                _staleUntil = now + StaleRoutes;
-                _pending.ForEach(request => request.FollowRemoval(now, attemptsMade: 0));
-            }
-
+            PollRemoval(now);
             due = TakeDue(now);
             if (_pending.Count > 0)
                 _timer.Change(Interval, Timeout.InfiniteTimeSpan);

@@ -1,11 +1,12 @@
 using System.Runtime.Serialization;
+using Actors.Persistence;
 
 // Akka.Remote sends the fields of GetObjectData, and makes the exception with its serialization constructor.
 #pragma warning disable SYSLIB0051, CS0672
 
 namespace Actors;
 
-/// <summary>An entity could not answer a request. The outcome is unknown, because a handler may store events before it fails.</summary>
+/// <summary>An entity could not answer a request. Unless <see cref="NotApplied"/> is true, it may have stored events.</summary>
 /// <remarks>The message names the entity, the request and the cause. The log of the entity's node has the stack trace.</remarks>
 public sealed class EntityFailedException : Exception
 {
@@ -17,6 +18,12 @@ public sealed class EntityFailedException : Exception
 
     /// <summary>True when the journal has failed, or the entity has stopped. False for a fault in the entity's code.</summary>
     public bool IsTransient { get; }
+
+    /// <summary>True when the request has not reached its entity, and never will. It is safe to send it again.</summary>
+    public bool NotApplied => IsUndelivered && !this.Has(FailureMark.MayBeApplied);
+
+    /// <summary>It is not serialized, because an entity that passes this failure on has had its own request.</summary>
+    internal bool IsUndelivered { get; init; }
 
     /// <inheritdoc/>
     public override void GetObjectData(SerializationInfo info, StreamingContext context)

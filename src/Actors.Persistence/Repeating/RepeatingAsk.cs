@@ -38,7 +38,8 @@ public static class RepeatingAsk
         if (cancellationToken.IsCancellationRequested)
             return Task.FromCanceled<T>(cancellationToken);
 
-        return new RepeatedAsk<T>(SystemOf(recipient)).RunAsync(recipient, message, timeout, cancellationToken);
+        var call = new OpenCall<T>(CallTable.Of(SystemOf(recipient))) { Recipient = recipient, Request = message, Repeats = true };
+        return call.RunAsync(timeout, cancellationToken);
     }
 
     private static ExtendedActorSystem SystemOf(IActorRef recipient)

@@ -5,20 +5,20 @@ using Akka.Event;
 
 namespace Actors.Simulator;
 
-/// <summary>Akka's own scheduler, except for long timers. Those go to the machine, so that <see cref="QuietTime"/> sees them.</summary>
+/// <summary>The scheduler of <c>AddActors</c>. Long timers go to the machine, so that <see cref="QuietTime"/> sees them.</summary>
 internal sealed class LongTimerScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDisposable
 {
-    private readonly HashedWheelTimerScheduler _wheel = new(config, log);
+    private readonly TicklessScheduler _inner = new(config, log);
 
-    public override TimeSpan MonotonicClock => _wheel.MonotonicClock;
+    public override TimeSpan MonotonicClock => _inner.MonotonicClock;
 
-    public override TimeSpan HighResMonotonicClock => _wheel.HighResMonotonicClock;
+    public override TimeSpan HighResMonotonicClock => _inner.HighResMonotonicClock;
 
     protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
 
-    private IScheduler Wheel => _wheel;
+    private IScheduler Inner => _inner;
 
-    public void Dispose() => _wheel.Dispose();
+    public void Dispose() => _inner.Dispose();
 
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
@@ -39,7 +39,7 @@ internal sealed class LongTimerScheduler(Config config, ILoggingAdapter log) : S
     {
         if (delay < QuietTime.LongTimer || Machine.Current is not { } machine)
         {
-            Wheel.Advanced.ScheduleOnce(delay, action, cancelable);
+            Inner.Advanced.ScheduleOnce(delay, action, cancelable);
             return;
         }
 
@@ -50,7 +50,7 @@ internal sealed class LongTimerScheduler(Config config, ILoggingAdapter log) : S
     protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable cancelable)
     {
         if (initialDelay < QuietTime.LongTimer && interval < QuietTime.LongTimer)
-            Wheel.Advanced.ScheduleRepeatedly(initialDelay, interval, action, cancelable);
+            Inner.Advanced.ScheduleRepeatedly(initialDelay, interval, action, cancelable);
         else
             InternalScheduleOnce(initialDelay, action + Repeat, cancelable);
 

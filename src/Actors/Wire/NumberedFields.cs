@@ -33,7 +33,13 @@ internal readonly struct FieldWriter(ByteWriter output)
         output.Raw(value);
     }
 
-    public void Text(int number, string value) => Bytes(number, Encoding.UTF8.GetBytes(value));
+    public void Text(int number, string value)
+    {
+        var length = Encoding.UTF8.GetByteCount(value);
+        Tag(number, WireType.Bytes);
+        Varint((ulong)length);
+        output.Advance(Encoding.UTF8.GetBytes(value, output.GetSpan(length)));
+    }
 
     private void Tag(int number, WireType type)
     {
@@ -73,7 +79,7 @@ internal ref struct FieldReader(ReadOnlyMemory<byte> input)
             return false;
         var tag = Varint();
         _type = (WireType)(tag & 7);
-        if (tag >> 3 is 0 or > FieldWriter.MaxNumber || !Enum.IsDefined(_type))
+        if (tag >> 3 is 0 or > FieldWriter.MaxNumber || _type is not (WireType.Varint or WireType.Bytes))
             throw new MalformedException($"{tag} is not the tag of a field");
         Number = (int)(tag >> 3);
         _value = Varint();

@@ -15,12 +15,14 @@ public sealed class ApplicationSwarm
     private const string Serves = "Every Node Serves Soon";
 
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(10);
     private static readonly string[] Ids = ["a", "b", "c", "d", "e", "f"];
 
     private readonly SimulatedCluster _cluster;
     private readonly Witness _witness;
     private readonly Random _random;
     private readonly bool _isOrderly;
+    private readonly bool _isMixed;
     private int _numbers;
 
     private ApplicationSwarm(SimulatedCluster cluster)
@@ -29,7 +31,14 @@ public sealed class ApplicationSwarm
         _witness = new Witness(cluster.Log);
         _random = cluster.Random;
         _isOrderly = _random.Next(5) == 0;
-        cluster.ConfigureServices = services => services.AddSingleton(_witness);
+        _isMixed = _random.Next(4) == 0;
+        cluster.ConfigureServices = services =>
+        {
+            // Each start draws again, as in a roll-out or a rollback.
+            var declared = services.Select(service => service.ImplementationInstance).OfType<ActorsBuilder>().Single();
+            declared.DirectCalls = !_isMixed || _random.Next(2) == 0;
+            services.AddSingleton(_witness);
+        };
         cluster.FaultKinds = _isOrderly
             ? [FaultKind.RollingRestart]
             : [.. cluster.FaultKinds, FaultKind.Partition, FaultKind.DiskStall, FaultKind.BlockedPool];
@@ -93,24 +102,52 @@ public sealed class ApplicationSwarm
 
     private async Task UseAsync(SimulatedNode node, string id)
     {
+        var start = DateTime.UtcNow;
         try
         {
             if (!node.IsRunning)
                 return;
             if (!node.IsClient && _random.Next(8) == 0)
                 await BroadcastAsync(node, ++_numbers);
+            else if (_random.Next(4) == 0)
+                await node.CallAsync(services => MarkAsync(services.GetRequiredService<Entities<Ledger>>()[id], $"{node}.{node.Starts}"));
             else
                 await AskAsync(node, id, _random.Next(3) == 0 ? new GetEntries() : new Append(++_numbers), repeats: _random.Next(2) == 0);
         }
         catch (EntityFailedException e)
         {
             // An entity fails each ask that is left in its mailbox or its stash.
-            _witness.Require(!_isOrderly, "An Orderly Stop Answers", e.Message);
+            _witness.Require(!_isOrderly || e.NotApplied, "An Orderly Stop Answers", e.Message);
+        }
+        catch (AskTimeoutException e) when (_isOrderly && !_isMixed)
+        {
+            // At the end of its own actor system, a call fails at once.
+            _witness.Require(DateTime.UtcNow - start < AskTimeout, "No Call Times Out In An Orderly Stop", $"at {node}: {e.Message}");
         }
         catch (Exception e)
         {
             var isDocumented = e is NodeDownException or AskTimeoutException or OperationFailedException;
             _witness.Require(isDocumented || !node.IsRunning, "Calls Fail As Documented", $"{e}");
+        }
+    }
+
+    private async Task<int> MarkAsync(EntityRef entity, string from)
+    {
+        for (var tells = _random.Next(6); tells > 0; tells--)
+        {
+            entity.Tell(new Mark(from, ++_numbers, IsAsked: false));
+            await Task.Delay(_random.Next(3) * _random.Next(20));
+        }
+
+        var mark = new Mark(from, ++_numbers, IsAsked: true);
+        try
+        {
+            return await entity.Ask(mark);
+        }
+        catch (EntityFailedException e) when (e.NotApplied)
+        {
+            _witness.OnOutcome(mark.Number, hasArrived: false);
+            throw;
         }
     }
 

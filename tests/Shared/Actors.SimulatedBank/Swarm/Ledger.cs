@@ -13,6 +13,9 @@ namespace Actors.SimulatedBank;
 [Name("get-entries")] public sealed record GetEntries : IRequest<Entries>;
 [Name("entries")] public sealed record Entries(int[] Numbers);
 
+/// <summary>The numbers of one sender grow. The entity only tells the witness.</summary>
+[Name("mark")] public sealed record Mark(string From, int Number, bool IsAsked) : IRequest<int>;
+
 public sealed record AllEntries : IQuery<long>;
 
 /// <summary>The entity of the swarm. It tells the <see cref="Witness"/> what it does.</summary>
@@ -25,6 +28,12 @@ public sealed class Ledger : ReceivePersistentActor
         PersistenceId = id;
         var instance = $"{Self.Path.Uid}/{GetHashCode()} on {node}.{node.Starts}";
         Recover<Append>(append => _numbers.Add(append.Number));
+        Command<Mark>(mark =>
+        {
+            witness.OnMark(id, mark);
+            if (mark.IsAsked)
+                Sender.Tell(mark.Number);
+        });
         Command<IRequest<Entries>>(request =>
         {
             witness.OnCommand(id, instance);

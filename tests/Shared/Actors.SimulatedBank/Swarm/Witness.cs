@@ -15,6 +15,8 @@ public sealed class Witness(Action<string> log)
 
     private readonly Dictionary<string, List<string>> _instances = [];
     private readonly Dictionary<string, int[]> _longest = [];
+    private readonly Dictionary<(string From, string Entity), int> _marks = [];
+    private readonly Dictionary<int, bool> _outcomes = [];
 
     public PropertyException? Violation { get; private set; }
 
@@ -32,12 +34,24 @@ public sealed class Witness(Action<string> log)
         log(Violation.Message);
     }
 
+    /// <summary>The requests that have arrived, and those that have failed as not applied. None may be both.</summary>
+    public void OnOutcome(int request, bool hasArrived) =>
+        Require(_outcomes.TryAdd(request, hasArrived) || _outcomes[request] == hasArrived, "Not Applied Is True", $"{request} has arrived");
+
     public void OnCommand(string entity, string instance)
     {
         var all = _instances.GetValueOrDefault(entity) ?? (_instances[entity] = []);
         if (!all.Contains(instance))
             all.Add(instance);
         Require(all[^1] == instance, "No Entity Runs Twice", $"{entity}: {instance} takes a command after {all[^1]}");
+    }
+
+    public void OnMark(string entity, Mark mark)
+    {
+        var last = _marks.GetValueOrDefault((mark.From, entity));
+        Require(mark.Number > last, "Messages Keep Their Order", $"{entity} gets {mark.Number} of {mark.From} after {last}");
+        _marks[(mark.From, entity)] = mark.Number;
+        OnOutcome(mark.Number, hasArrived: true);
     }
 
     /// <summary>A list that only grows is linearizable if each reply extends all replies from before its request.</summary>

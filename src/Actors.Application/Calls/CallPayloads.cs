@@ -1,0 +1,50 @@
+using System.Runtime.Serialization;
+using Actors.Hosting;
+using Akka.Actor;
+using Akka.Serialization;
+
+namespace Actors.Calls;
+
+/// <summary>Puts messages into frames and takes them out, with the serializers and the limit of Akka.Remote.</summary>
+internal sealed class CallPayloads(ExtendedActorSystem system)
+{
+    /// <summary>What Akka.Remote adds to a detour, beside the names of the two systems and hosts.</summary>
+    private const int DetourBytes = 140;
+
+    private readonly long _maxBytes = (system.Settings.Config.GetByteSize(MessageCheck.FrameSize) ?? 0)
+        - DetourBytes - (2 * system.Name.Length) - system.Provider.DefaultAddress.Host.Length;
+
+    /// <summary>Returns the reason when the message cannot travel; usually null.</summary>
+    public SerializationException? Write(CallFrame frame, object? message, Address to)
+    {
+        try
+        {
+            var serializer = system.Serialization.FindSerializerFor(message);
+            frame.Serializer = serializer.Identifier;
+            frame.Manifest = Serialization.ManifestFor(serializer, message) ?? "";
+            frame.Payload = Serialization.WithTransport(system, (serializer, message), static state =>
+                StoredOnlyJson.AsMessage(state, static state => state.serializer.ToBinary(state.message)));
+            return frame.MaxLength + to.Host.Length > _maxBytes ? MessageCheck.TooLarge(message, frame.Payload.Length) : null;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)     // the application's serializers run here
+        {
+            return new SerializationException(PortableReplies.MessageOf(e));
+        }
+    }
+
+    /// <summary>Returns the reason when this node cannot read the message; usually null.</summary>
+    public SerializationException? Read(CallFrame frame, out object? message)
+    {
+        try
+        {
+            message = StoredOnlyJson.AsMessage((system.Serialization, frame), static state =>
+                state.Serialization.Deserialize(state.frame.Payload, state.frame.Serializer, state.frame.Manifest));
+            return null;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            message = null;
+            return new SerializationException(PortableReplies.MessageOf(e));
+        }
+    }
+}

@@ -1,0 +1,169 @@
+using Actors.Hosting.Connections;
+using Akka.Actor;
+using Akka.Event;
+using Akka.Remote.Transport;
+
+namespace Actors.Calls;
+
+/// <summary>The way of frames to one other process: a connection while there is one, otherwise a detour by Akka.Remote.</summary>
+/// <remarks>No request is sent twice. A new connection takes requests only when the detour is drained.</remarks>
+/// <param name="gone">Cancelled when the process is no member any more.</param>
+internal sealed class CallRoute(CallNode node, Address address, CancellationToken gone)
+{
+    private const int FailuresBeforeWarning = 30;
+
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private readonly List<CallFrame> _held = [];        // while the detour drains
+    private volatile CallConnection? _connection;
+    private TaskCompletionSource? _barrier;
+    private bool _isConnecting;
+    private bool _isDraining;
+    private long _heldBytes;
+    private long _lastRequest;
+    private long _lastPassed;
+    private int _failures;
+
+    public Address Address => address;
+
+    public bool IsDirect => _connection is not null;
+
+    private IActorRef Detours => field ??= node.System.Provider.ResolveActorRef(CallNode.DetoursAt(address));
+
+    private IActorRef OwnDetours => field ??= node.System.Provider.ResolveActorRef(CallNode.DetoursAt(node.Self.Address));
+
+    /// <summary>False when the queue is full. Only a call is refused then: the sender of a <c>Tell</c> would never learn of it.</summary>
+    public bool TrySendRequest(CallFrame frame)
+    {
+        lock (_lock)
+        {
+            var isFull = _connection is { IsFull: true } || _heldBytes > StreamAssociation.MaxWaitingBytes;
+            if (isFull && frame.Call != 0)
+                return false;
+            SendInOrder(frame);
+            _lastRequest = frame.Sequence;
+            return true;
+        }
+    }
+
+    /// <summary>Answers need no order.</summary>
+    public void SendAnswer(CallFrame frame)
+    {
+        lock (_lock)
+            Write(frame);
+    }
+
+    /// <summary>Completes when no request that was sent so far can still reach a region.</summary>
+    public async Task FlushAsync()
+    {
+        var last = Interlocked.Read(ref _lastRequest);
+        while (Interlocked.Read(ref _lastPassed) < last && !gone.IsCancellationRequested)
+        {
+            lock (_lock)
+                SendInOrder(NewBarrier());
+            await PassedAsync(last).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    public void OnBarrierPassed(long sequence)
+    {
+        lock (_lock)
+        {
+            _lastPassed = Math.Max(_lastPassed, sequence);
+            _barrier?.SetResult();
+            _barrier = null;
+        }
+    }
+
+    /// <exception cref="TimeoutException">The barrier or its answer is lost, or late.</exception>
+    private async Task PassedAsync(long sequence)
+    {
+        while (NextAnswer() is { } answer)
+            await answer.WaitAsync(RetryInterval, gone).ConfigureAwait(false);
+
+        Task? NextAnswer()
+        {
+            lock (_lock)
+                return _lastPassed >= sequence ? null : (_barrier ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+    }
+
+    // The answer repeats the call, so an answer to an earlier process does not count.
+    private CallFrame NewBarrier() => new() { Kind = FrameKind.Barrier, Call = node.Self.Uid };
+
+    private void SendInOrder(CallFrame frame)
+    {
+        frame.Sequence = node.NextSequence();
+        if (!_isDraining)
+        {
+            Write(frame);
+            return;
+        }
+
+        _held.Add(frame);
+        _heldBytes += frame.MaxLength;
+    }
+
+    private void Write(CallFrame frame)
+    {
+        if (_connection?.Write(frame) is true)
+            return;
+        frame.NodeUid = node.Self.Uid;
+        Detours.Tell(frame.Encode().ToArray(), OwnDetours);
+        if (_isConnecting || gone.IsCancellationRequested)
+            return;
+        _isConnecting = true;
+        ThreadPool.UnsafeQueueUserWorkItem(route => _ = route.ConnectAsync(), this, preferLocal: false);    // without the caller's context
+    }
+
+    private async Task ConnectAsync()
+    {
+        try
+        {
+            using var connection = new CallConnection(await node.ConnectAsync(address).ConfigureAwait(false), node);
+            if (!await connection.Accepted.WaitAsync(node.SilenceLimit, gone).ConfigureAwait(false))
+                throw new InvalidAssociationException("it does not know this member");
+            await PassedAsync(BeginDrain()).ConfigureAwait(false);
+            Use(connection);
+            _failures = 0;
+            await connection.WatchAsync(node.SilenceLimit, gone).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is InvalidAssociationException or TimeoutException or OperationCanceledException)
+        {
+            var level = ++_failures == FailuresBeforeWarning ? LogLevel.WarningLevel : LogLevel.DebugLevel;
+            node.Log.Log(level, cause: null, $"calls of entities go to {address} by Akka.Remote, which is slower: {e.Message}");
+        }
+        finally
+        {
+            Use(connection: null);
+            await Task.Delay(RetryInterval, gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            lock (_lock)
+                _isConnecting = false;
+        }
+    }
+
+    // Plain messages of Akka.Remote may be under way too, from before this process knew the member.
+    private long BeginDrain()
+    {
+        lock (_lock)
+        {
+            var barrier = NewBarrier();
+            SendInOrder(barrier);
+            _isDraining = true;
+            return barrier.Sequence;
+        }
+    }
+
+    private void Use(CallConnection? connection)
+    {
+        lock (_lock)
+        {
+            _connection = connection;
+            _isDraining = false;
+            _held.ForEach(Write);
+            _held.Clear();
+            _heldBytes = 0;
+        }
+    }
+}

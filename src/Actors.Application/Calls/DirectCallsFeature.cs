@@ -1,0 +1,40 @@
+using Actors.Hosting;
+using Actors.Hosting.Connections;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Event;
+using Akka.Hosting;
+using Akka.Remote;
+
+namespace Actors.Calls;
+
+/// <summary>Sends the messages of entities and their replies over connections of their own, past Akka.Remote.</summary>
+/// <param name="entities">The names of the regions.</param>
+internal sealed class DirectCallsFeature(IEnumerable<string> entities) : NodeFeature
+{
+    /// <summary>Null before the start, and when this node can only receive direct calls.</summary>
+    public CallPeers? Peers { get; private set; }
+
+    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Replication, Start)];
+
+    public override void Configure(AkkaConfigurationBuilder akka) => NodeRole.Add(akka, CallPeers.Role);
+
+    private void Start(ExtendedActorSystem system)
+    {
+        var port = SharedPort.Of(system);
+        var node = new CallNode(system, port.Transport);
+        var peers = new CallPeers(node);
+        var inlet = new CallInlet(node, peers);
+        system.Provider.RegisterTempActor(inlet, inlet.Path);
+        port.Accept = (first, connection) =>
+            first.Span.StartsWith(CallConnection.Title) ? new CallListener(connection, inlet, node.Log).Greet(first, peers) : null;
+        Cluster.Get(system).Subscribe(peers, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
+        new DroppedCalls(system).Subscribe();
+
+        var outlet = new CallOutlet(node, peers, entities.Select(Uri.EscapeDataString).ToHashSet());
+        if (HandOffQueue.IsPossible && outlet.TryInstall(((IRemoteActorRefProvider)system.Provider).Transport))
+            Peers = peers;
+        else
+            node.Log.Warning("with this Akka, calls of entities go by Akka.Remote, which is slower: update Actors.Application");
+    }
+}

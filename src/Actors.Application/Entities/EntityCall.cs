@@ -1,0 +1,35 @@
+using Actors.Persistence;
+using Actors.Replication.Operations;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+
+namespace Actors;
+
+/// <summary>A call of an entity. It checks the reply, and its failures name the entity.</summary>
+/// <param name="entity">The name of the entity's class.</param>
+internal sealed class EntityCall<TReply>(CallTable table, MessageCheck check, string entity) : OpenCall<TReply>(table)
+{
+    private ShardingEnvelope Envelope => (ShardingEnvelope)Request;
+
+    private string RequestName => Envelope.Message.GetType().Name;
+
+    protected override Exception? FailureIn(object? reply)
+    {
+        try
+        {
+            // A refusal tells of a call that the entity has made, and not of its other work.
+            var failure = base.FailureIn(reply is Status.Failure ? reply : check.Pass(reply));
+            return failure is OperationFailedException refusal ? refusal.With(FailureMark.MayBeApplied) : failure;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)        // the application's serializers run here
+        {
+            return e;
+        }
+    }
+
+    protected override string WrongReplyText(object reply) =>
+        $"{entity} '{Envelope.EntityId}' has answered {RequestName} with {reply.GetType()}: reply with {typeof(TReply)}";
+
+    protected override string UnansweredText(string reason) =>
+        $"{entity} '{Envelope.EntityId}' has not answered {RequestName}: {reason}";
+}

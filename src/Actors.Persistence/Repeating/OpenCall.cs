@@ -1,0 +1,160 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Actor.Internal;
+
+namespace Actors.Persistence;
+
+/// <summary>One <c>Ask</c> or <c>AskRepeating</c>. It is the sender of all attempts, so a late reply to an earlier one counts.</summary>
+internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
+{
+    /// <summary>So many refusals are repeated at once. Later ones count as silence.</summary>
+    private const int MaxQuickRepeats = 2;
+
+    private readonly CallTable _table;
+    private readonly TaskCompletionSource<T> _reply;
+    private readonly long _start = Stopwatch.GetTimestamp();
+    private volatile string? _lastFailure;
+    private volatile bool _wasRepeated;
+    private volatile bool _isForwarded;
+    private volatile bool _hasEnded;
+    private CancellationTokenRegistration _cancellation;
+    private TimeSpan _timeout;
+    private bool _isWithRepeater;
+    private int _refusals;
+
+    public OpenCall(CallTable table) : this(table, new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously))
+    {
+    }
+
+    private OpenCall(CallTable table, TaskCompletionSource<T> reply) : base(reply, path: null, table.Provider)
+    {
+        _table = table;
+        _reply = reply;
+        Number = table.NextNumber();
+    }
+
+    public required IActorRef Recipient { get; init; }
+
+    public required object Request { get; init; }
+
+    public required bool Repeats { get; init; }
+
+    public long Number { get; }
+
+    /// <summary>A call from inside an entity continues the trace of that entity's request.</summary>
+    public string? TraceParent { get; } = Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } span
+        ? span.Id
+        : (InternalCurrentActorCellKeeper.Current?.Sender as ITracedSender)?.TraceParent;
+
+    public override ActorPath Path => field ??= CallTable.PathOf(_table.Path.Address, Number);
+
+    private TimeSpan Age => Stopwatch.GetElapsedTime(_start);
+
+    public Task<T> RunAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        _timeout = timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout;
+        var hasRoom = _table.Add(this);
+        _cancellation = cancellation.UnsafeRegister(static (call, token) => ((OpenCall<T>)call!).Cancel(token), this);
+        if (!hasRoom)
+            Fail(Refused($"{CallTable.MaxCalls} calls of this node wait for replies: send fewer at a time"));
+        else if (_table.Ended.IsCancellationRequested)
+            FailUnanswered("the request was not sent, because the actor system has ended");
+        else
+            Recipient.Tell(Request, this);
+        return _reply.Task;
+    }
+
+    public void NoteForwarding() => _isForwarded = true;
+
+    public void Review(AskRepeater repeater)
+    {
+        if (Age >= _timeout || _reply.Task.IsCompleted)
+        {
+            var lastFailure = _lastFailure is { } failure ? $"; the last failure: {failure}" : "";
+            FailUnanswered($"Timeout after {_timeout.TotalSeconds:F2} seconds{lastFailure}");
+        }
+        else if (Repeats && !_isWithRepeater)
+        {
+            _isWithRepeater = true;
+            repeater.Add(_reply.Task, Repeat, Age);
+        }
+    }
+
+    public void OnSystemEnd() => FailUnanswered("the actor system has ended before a reply came: the request may still take effect");
+
+    /// <summary>Turns a reply into the failure of the call. Null for a reply that is a <typeparamref name="T"/>, or null.</summary>
+    /// <remarks>As in Akka's ask, the cause of a failure is thrown, unless the caller expects a status.</remarks>
+    protected virtual Exception? FailureIn(object? reply) => reply switch
+    {
+        Status.Failure failure when !typeof(T).IsAssignableTo(typeof(Status)) => failure.Cause ?? new TaskCanceledException(),
+#pragma warning disable CS0618      // older actors still reply with it
+        Failure failure when typeof(T) != typeof(Failure) => failure.Exception ?? new TaskCanceledException(),
+#pragma warning restore CS0618
+        T or null => null,
+        _ => new ArgumentException(WrongReplyText(reply)),
+    };
+
+    protected virtual string WrongReplyText(object reply) => $"the reply is a {reply.GetType()}: reply with {typeof(T)}";
+
+    protected virtual string UnansweredText(string reason) => reason;
+
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        if (message is CallRefusal refusal)
+            OnRefusal(refusal);
+        else if (Repeats && message is Status.Failure { Cause: EntityFailedException { IsTransient: true } transient })
+            _lastFailure = transient.Message;
+        else if (FailureIn(message) is { } failure)
+            Fail(failure);
+        else if (End())
+            _reply.TrySetResult(message is T reply ? reply : default!);
+        else if (message is not null && !_reply.Task.IsCanceled)
+            Provider.DeadLetters.Tell(message, this);
+    }
+
+    private void OnRefusal(CallRefusal refusal)
+    {
+        _lastFailure = refusal.Reason;
+        if (!Repeats || refusal.IsOverload)
+            Fail(Refused(refusal.Reason));
+        else if (Interlocked.Increment(ref _refusals) <= MaxQuickRepeats && Age < AskRepeater.Window)
+            Repeat();
+    }
+
+    private EntityFailedException Refused(string reason) => new(reason, isTransient: true) { IsUndelivered = !_isForwarded };
+
+    private void FailUnanswered(string reason)
+    {
+        var failure = new AskTimeoutException(UnansweredText(reason));
+        Fail(Repeats ? failure.With(FailureMark.Repeatable) : failure);
+    }
+
+    private void Fail(Exception failure)
+    {
+        if (End())
+            _reply.TrySetException(_wasRepeated ? failure.With(FailureMark.MayBeApplied) : failure);
+    }
+
+    private void Cancel(CancellationToken token)
+    {
+        if (End())
+            _reply.TrySetCanceled(token);
+    }
+
+    /// <summary>True for the first of the reply, a failure and the cancellation.</summary>
+    private bool End()
+    {
+        _hasEnded = true;
+        _cancellation.Unregister();
+        return _table.Remove(this, earnsBudget: Repeats && !_isWithRepeater);
+    }
+
+    // A repetition that is sent after a refusal could count, although the caller hears that nothing was applied.
+    private void Repeat()
+    {
+        _wasRepeated = true;
+        Interlocked.MemoryBarrier();
+        if (!_hasEnded)
+            Recipient.Tell(Request, this);
+    }
+}

@@ -1,0 +1,249 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Runtime.Serialization;
+using Actors.Calls;
+using Actors.Hosting;
+using Actors.Hosting.Connections;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
+using Akka.Remote.Transport;
+using Google.Protobuf;
+using Activity = System.Diagnostics.Activity;
+
+namespace Actors.Persistence.Tests.Application;
+
+/// <summary>A node calls entities on a client node, over real connections.</summary>
+[Gate]
+public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
+{
+    private readonly MixedCluster _cluster = new();
+    private DiaryApp _caller = null!;
+    private DiaryApp _host = null!;
+    private string _near = "";
+    private string _far = "";
+    private int _sent;
+
+    private Entities<Tally> Tallies => _caller.Get<Entities<Tally>>();
+
+    private CallRoute Route => PeerOf(_caller, _host)!.Route;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+
+    [Fact]
+    public async Task Messages_keep_their_order_from_a_closed_port_to_a_connection()
+    {
+        await StartAsync();
+        var port = SharedPort.Of(_host.System);
+        var accept = port.Accept;
+        port.Accept = null;
+        PeerOf(_host, _caller)!.Incoming!.Dispose();
+        await Eventually.TrueAsync("the connection is closed", () => !Route.IsDirect);
+
+        await SendUntilAsync(() => _sent > 300);
+        Assert.False(Route.IsDirect);
+        port.Accept = accept;
+        await SendUntilAsync(() => Route.IsDirect);
+
+        Assert.Equal(Enumerable.Range(1, _sent), Tally.Of(_far));
+    }
+
+    [Fact]
+    public async Task The_graceful_shutdown_of_a_node_loses_no_message_and_fails_no_ask()
+    {
+        await StartAsync();
+
+        var stop = Task.Run(() => _cluster.StopAsync(_host));
+        await SendUntilAsync(() => stop.IsCompleted);
+        await stop;
+
+        Assert.Equal(Enumerable.Range(1, _sent), Tally.Of(_far));
+    }
+
+    [Fact]
+    public async Task An_ask_that_a_moving_shard_drops_is_not_applied_and_a_repeating_one_is_answered()
+    {
+        await StartAsync();
+        await Tallies[_far].Ask(new Try("passivate for ever"));
+        var once = Tallies[_far].Ask(new Counted(1));
+        var repeating = Tallies[_far].AskRepeating(new Counted(2));
+        var forwarded = Tallies[_near].Ask(new Try("forward: persist", _far));
+        var nested = Tallies[_near].Ask(new Try("ask: persist", _far));
+        await Tallies[_near].Ask(new Where());
+
+        await _cluster.StopAsync(_host);
+
+        Assert.True((await Assert.ThrowsAsync<EntityFailedException>(() => once)).NotApplied);
+        Assert.False((await Assert.ThrowsAsync<EntityFailedException>(() => forwarded)).NotApplied);
+        Assert.False((await Assert.ThrowsAsync<EntityFailedException>(() => nested)).NotApplied);
+        Assert.Equal(2, await repeating);
+        Assert.DoesNotContain(1, Tally.Of(_far));
+    }
+
+    [Fact]
+    public async Task A_request_or_reply_that_cannot_travel_fails_its_call_with_the_reason()
+    {
+        await StartAsync();
+
+        await FailsAsync("maximum-frame-size", Tallies[_far].Ask(new Counted(1, Padding: new string('x', 200_000))));
+        await FailsAsync("maximum-frame-size", Tallies[_far].AskRepeating(new Try("large")));
+        await FailsAsync("maximum-frame-size", Tallies[_near].Ask(new Try("forward: large", _far)));
+        await FailsAsync("_hidden", Tallies[_far].Ask(new Try("lossy")));
+
+        Assert.Equal(2, await Tallies[_far].Ask(new Counted(2, Padding: new string('x', 127_000))));
+        Assert.Equal(0, CallTable.Of(_caller.System).Count);
+
+        static async Task FailsAsync(string reason, Task call) =>
+            Assert.Contains(reason, (await Assert.ThrowsAsync<SerializationException>(() => call)).Message);
+    }
+
+    [Fact]
+    public async Task A_full_queue_refuses_an_ask_as_not_applied_and_keeps_each_tell()
+    {
+        await StartAsync();
+        var padding = new string('x', 100_000);
+        Task refused;
+
+        lock (PeerOf(_host, _caller)!.Receiving)
+        {
+            for (var number = 1; number <= 600; number++)
+                Tallies[_far].Tell(new Counted(number, IsAsked: false, padding));
+            refused = Tallies[_far].Ask(new Counted(0));
+            ((IAsyncResult)refused).AsyncWaitHandle.WaitOne(DiaryApp.Patience);
+        }
+
+        var failure = await Assert.ThrowsAsync<EntityFailedException>(() => refused);
+        Assert.Contains("is full", failure.Message);
+        await Eventually.TrueAsync("the last tell has arrived", () => Tally.Of(_far).Contains(600));
+        Assert.True(failure.NotApplied);
+        Assert.Equal(Enumerable.Range(1, 600), Tally.Of(_far));
+    }
+
+    [Fact]
+    public async Task A_request_that_a_later_one_has_overtaken_is_refused()
+    {
+        await StartAsync();
+        PeerOf(_host, _caller)!.LastSequence = long.MaxValue;
+
+        var failure = await Assert.ThrowsAsync<EntityFailedException>(() => Tallies[_far].Ask(new Counted(1)));
+
+        Assert.True(failure.NotApplied);
+        Assert.Empty(Tally.Of(_far));
+    }
+
+    [Fact]
+    public async Task The_trace_of_a_caller_reaches_the_write_of_an_entity_on_another_node()
+    {
+        await StartAsync();
+        ConcurrentQueue<Activity> spans = [];
+        using var request = new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == Replication.Tracing.SourceName,
+            Sample = (ref span) => span.Parent == request.Context ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
+            ActivityStarted = spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+
+        await Tallies[_far].Ask(new Try("persist"));
+        await Tallies[_near].Ask(new Try("ask: persist", _far));
+
+        Assert.Equal(2, spans.Count(span => span.OperationName == "actors.persist" && span.ParentSpanId == request.SpanId));
+    }
+
+    [Fact]
+    public async Task A_member_without_direct_calls_asks_and_answers_by_Akka_Remote()
+    {
+        await StartAsync(isDirect: false);
+
+        await SendUntilAsync(() => _sent > 100);
+
+        Assert.Null(PeerOf(_caller, _host));
+        Assert.Equal(Enumerable.Range(1, _sent), Tally.Of(_far));
+        Assert.Equal(7, await _host.Get<Entities<Tally>>()[_near].Ask(new Counted(7)));
+    }
+
+    [Fact]
+    public async Task A_proxy_calls_directly_and_a_process_that_is_no_member_gets_no_connection()
+    {
+        static void OnNodes(ActorsBuilder app) => app.AddEntity<Tally>("tallies", new ShardOptions { Role = NodeRole.Name });
+        _host = await _cluster.StartNodeAsync(OnNodes);
+        _caller = await _cluster.StartClientAsync(OnNodes);
+        _far = $"{Guid.NewGuid()}";
+        await ConnectAsync();
+        var stranger = await SharedPort.Of(_caller.System).Transport!.Associate(_host.Cluster.SelfAddress);
+        var answer = new FirstEvent();
+        stranger.ReadHandlerSource.SetResult(answer);
+
+        var greeting = new CallFrame { Sender = $"{_caller.Cluster.SelfAddress}", NodeUid = _caller.Cluster.SelfUniqueAddress.Uid + 1L };
+        stranger.Write(ByteString.CopyFrom([.. CallConnection.Title, .. greeting.Encode().Written]));
+
+        Assert.IsType<Disassociated>(await answer.Task.WaitAsync(DiaryApp.Patience));
+        Assert.Equal(1, await Tallies[_far].Ask(new Counted(1)));
+    }
+
+    private static CallPeer? PeerOf(DiaryApp app, DiaryApp other) =>
+        NodePlan.Of(app.System).Find<DirectCallsFeature>()!.Peers!.Find(other.Cluster.SelfAddress);
+
+    private async Task StartAsync(bool isDirect = true)
+    {
+        // One test holds a connection up, for as long as the machine needs to fill it.
+        _caller = await _cluster.StartNodeAsync(app => app.AddEntity<Tally>("tallies", shards: 2).ConfigureAkka(akka =>
+            akka.AddHocon("akka.remote.transport-failure-detector.acceptable-heartbeat-pause = 60 s", HoconAddMode.Prepend)));
+        _host = await _cluster.StartClientAsync(app => app.AddEntity<Tally>("tallies", shards: 2).DirectCalls = isDirect);
+        await MixedCluster.UpAsync(_host);
+        await Eventually.TrueAsync("both regions are registered", async () =>
+            (await Tallies.Region.AskRepeating<CurrentRegions>(GetCurrentRegions.Instance)).Regions.Count == 2);
+        _near = await IdOnAsync(_caller);
+        _far = await IdOnAsync(_host);
+        if (isDirect)
+            await ConnectAsync();
+    }
+
+    private Task ConnectAsync() => Eventually.TrueAsync("the calls are direct", async () =>
+    {
+        await Tallies[_far].AskRepeating(new Where());
+        return PeerOf(_caller, _host) is { Route.IsDirect: true };
+    });
+
+    private async Task<string> IdOnAsync(DiaryApp app)
+    {
+        var id = "";
+        await Eventually.TrueAsync("an entity is there", async () =>
+        {
+            id = $"{Guid.NewGuid()}";
+            return await Tallies[id].AskRepeating(new Where()) == $"{app.Cluster.SelfAddress}";
+        });
+        return id;
+    }
+
+    /// <summary>Sends in all four ways, with many messages in flight.</summary>
+    private async Task SendUntilAsync(Func<bool> isDone)
+    {
+        var time = Stopwatch.StartNew();
+        Queue<Task> asks = [];
+        while (!isDone())
+        {
+            Assert.True(time.Elapsed < DiaryApp.Patience);
+            Tallies[_far].Tell(new Counted(++_sent, IsAsked: false));
+            asks.Enqueue(Tallies.Region.Ask(new ShardingEnvelope(_far, new Counted(++_sent))));
+            Tallies.Region.Tell(new ShardingEnvelope(_far, new Counted(++_sent, IsAsked: false)));
+            asks.Enqueue(Tallies[_far].Ask(new Counted(++_sent)));
+            while (asks.Count > 20)
+                await asks.Dequeue();
+        }
+
+        await Task.WhenAll(asks);
+    }
+
+    private sealed class FirstEvent() : TaskCompletionSource<IHandleEvent>(TaskCreationOptions.RunContinuationsAsynchronously),
+        IHandleEventListener
+    {
+        public void Notify(IHandleEvent ev) => TrySetResult(ev);
+    }
+}

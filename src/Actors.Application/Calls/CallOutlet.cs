@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Runtime.Serialization;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Akka.Actor;
@@ -63,10 +64,11 @@ internal sealed class CallOutlet(CallNode node, CallPeers peers, IReadOnlySet<st
         AddSender(frame, sender);
         if (node.Payloads.Write(frame, envelope.Message, region.Address) is { } failure)
         {
+            var reason = $"a message to '{envelope.EntityId.ReplaceLineEndings(" ")}' of '{region.Name}' is not sent: {failure.Message}";
             if (AskSender.IsAsk(sender))
-                sender.Tell(new Status.Failure(failure), ActorRefs.NoSender);
+                sender.Tell(new Status.Failure(new SerializationException(reason)), ActorRefs.NoSender);
             else
-                node.Log.Error("a message to an entity of '{0}' is not sent: {1}", region.Name, failure.Message);
+                node.Log.Error("{0}", reason);
         }
         else if (!peer.Route.TrySendRequest(frame))
         {

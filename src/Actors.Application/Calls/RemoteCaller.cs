@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using Actors.Persistence;
 using Akka.Actor;
 using Akka.Dispatch.SysMsg;
@@ -35,7 +36,8 @@ internal sealed class RemoteCaller(CallNode node, CallRoute route, CallFrame req
         }
         else if (node.Payloads.Write(frame, message, route.Address) is { } failure)
         {
-            node.Payloads.Write(frame, new Status.Failure(failure), route.Address);
+            var unsent = new SerializationException($"the entity has run the request, but its reply is not sent: {failure.Message}");
+            node.Payloads.Write(frame, new Status.Failure(unsent), route.Address);
         }
 
         route.SendAnswer(frame);

@@ -20,7 +20,7 @@ internal sealed class SettingsBlock
         _asked = asked;
     }
 
-    /// <summary>Takes unknown keys and values of a wrong form, so that the reading goes on. Without it, the first is thrown.</summary>
+    /// <summary>Collects unknown keys and malformed values. Null when the first mistake should be thrown.</summary>
     private Mistakes? Mistakes { get; init; }
 
     /// <summary>The keys that <paramref name="read"/> looks for in a block, in that order.</summary>
@@ -34,7 +34,7 @@ internal sealed class SettingsBlock
     /// <summary>The block at <paramref name="path"/> of <paramref name="config"/>. It may contain only the keys <paramref name="known"/>.</summary>
     public static SettingsBlock Of(Config config, string path, params string[] known) => Of(config, path, known, mistakes: null);
 
-    /// <summary>A block that adds its mistakes to <paramref name="mistakes"/>, where it can go on with a default.</summary>
+    /// <summary>A block that adds its mistakes to <paramref name="mistakes"/>, and continues with the defaults.</summary>
     public static SettingsBlock Of(Config config, string path, string[] known, Mistakes? mistakes)
     {
         var value = config.IsEmpty ? null : config.GetValue(path);

@@ -8,9 +8,18 @@ namespace Actors.Persistence.Failover;
 internal sealed class Evictions(ActorSystem system, AkkaMembers members, GossipAccelerator accelerator)
 {
     private readonly HashSet<string> _downed = [];
+    private HashSet<string>? _judged;
 
     public void CarryOut(Roster roster)
     {
+        // Akka may have removed a member long before its verdict. The coordinators have paused until now, and the regions wait.
+        if (_judged is null || roster.Verdicts.Any(verdict => !verdict.IsOrderly && !_judged.Contains(verdict.Run)))
+        {
+            if (_judged is not null)
+                accelerator.Begin();
+            _judged = [.. roster.Verdicts.Select(verdict => verdict.Run)];
+        }
+
         _downed.RemoveWhere(run => members.Find(run) is null);
         foreach (var verdict in roster.Verdicts)
         {

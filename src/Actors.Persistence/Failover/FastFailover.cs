@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Actors.Clustering;
 using Actors.Hosting;
+using Actors.Hosting.Monitoring;
 using Actors.Hosting.Platform;
 using Actors.Persistence.Monitoring;
 using Actors.Replication;
@@ -110,18 +111,23 @@ internal sealed class FastFailover : IExtension
 
     private void OnPublished(object news)
     {
-        if (news is ThisActorSystemQuarantinedEvent quarantine && Matters(quarantine.RemoteAddress))
-            OnQuarantine();
-        else if (news is ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down } or ClusterEvent.MemberJoined)
+        if (news is ThisActorSystemQuarantinedEvent quarantine)
+            OnQuarantine(quarantine.RemoteAddress);
+        else if (news is ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down })
             _accelerator.Begin();
+        else if (news is ClusterEvent.MemberJoined)
+            _accelerator.BeginForJoin();
         _wake.Set();
     }
 
-    // Akka may take a late connection of the previous process for the newer one, and then quarantines this process for days.
-    private void OnQuarantine()
+    private void OnQuarantine(Address by)
     {
-        _isQuarantined = true;
-        if (_members.All.Count == 0)
+        // A node may have joined while this member was cut off. Then neither the gossip nor the roster has named it.
+        if (Matters(by) || _members.Placement.HasReplicas(MemberNames.RunOf(new UniqueAddress(by, uid: 0))))
+            _isQuarantined = true;
+
+        // Akka may take a late connection of the previous process for the newer one, and then quarantines this process for days.
+        if (Matters(by) && _members.All.Count == 0)
             _renewer.GiveUp("a member has quarantined this process before its join");
     }
 

@@ -14,6 +14,9 @@ internal sealed class GossipAccelerator
 {
     private const int Ticks = 50;
 
+    /// <summary>Akka counts the leader's ticks as seconds, and makes a joining member weakly up after seven.</summary>
+    private const int TicksPerLeaderActionOfJoin = 10;
+
     /// <summary>A region warns from its fifth retry on.</summary>
     private static readonly int[] RetryTicks = [4, 10, 24, 40];
 
@@ -25,6 +28,7 @@ internal sealed class GossipAccelerator
     private readonly ExtendedActorSystem _system;
     private readonly Action _start;
     private int _tick;
+    private volatile bool _isFailover;
 
     public GossipAccelerator(ExtendedActorSystem system, Jobs jobs) =>
         (_system, _start) = (system, jobs.OnDemand("hasten a failover", TickAsync));
@@ -32,6 +36,12 @@ internal sealed class GossipAccelerator
     public static bool IsPossible => Gossip is not null && LeaderActions is not null && Retry is not null;
 
     public void Begin()
+    {
+        _isFailover = true;
+        BeginForJoin();
+    }
+
+    public void BeginForJoin()
     {
         Volatile.Write(ref _tick, 0);
         if (IsPossible)
@@ -49,12 +59,15 @@ internal sealed class GossipAccelerator
         var daemon = _system.ActorSelection("/system/cluster/core/daemon");
         while (Interlocked.Increment(ref _tick) is var tick and <= Ticks && !Cluster.Get(_system).IsTerminated)
         {
-            daemon.Tell(LeaderActions, ActorRefs.NoSender);
+            if (_isFailover || tick % TicksPerLeaderActionOfJoin == 0)
+                daemon.Tell(LeaderActions, ActorRefs.NoSender);
             daemon.Tell(Gossip, ActorRefs.NoSender);
             foreach (var region in RetryTicks.Contains(tick) ? Regions() : [])
                 region.Tell(Retry, ActorRefs.NoSender);
             await Task.Delay(Interval, stop).ConfigureAwait(false);
         }
+
+        _isFailover = false;
     }
 
     public IEnumerable<IActorRef> Regions()

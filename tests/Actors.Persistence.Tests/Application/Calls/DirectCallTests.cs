@@ -69,7 +69,7 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
     public async Task An_ask_that_a_moving_shard_drops_is_not_applied_and_a_repeating_one_is_answered()
     {
         await StartAsync();
-        await Tallies[_far].Ask(new Try("passivate for ever"));
+        await Tallies[_far].Ask(new Try("begin to passivate"));
         var once = Tallies[_far].Ask(new Counted(1));
         var repeating = Tallies[_far].AskRepeating(new Counted(2));
         var forwarded = Tallies[_near].Ask(new Try("forward: persist", _far));

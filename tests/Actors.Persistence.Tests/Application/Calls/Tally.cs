@@ -33,7 +33,7 @@ internal sealed class Tally : ReceivePersistentActor
                 case ["persist"]: Persist(new Written("tea"), written => Sender.Tell(written)); break;
                 case ["forward", var next]: others.Region.Forward(new ShardingEnvelope(request.Other, new Try(next))); break;
                 case ["ask", var next]: others[request.Other].Ask(new Try(next)).PipeTo(Sender); break;
-                case ["passivate for ever"]: Context.Parent.Tell(new Passivate(new Try("ignore"))); Sender.Tell("soon"); break;
+                case ["begin to passivate"]: Context.Parent.Tell(new Passivate(new Try("ignore"))); Sender.Tell("soon"); break;
             }
         });
     }

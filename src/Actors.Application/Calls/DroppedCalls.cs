@@ -43,7 +43,7 @@ internal sealed class DroppedCalls(ExtendedActorSystem system) : MinimalActorRef
 
             // Here the region names itself as the sender.
             case DeadLetter { Message: ShardingEnvelope request } letter when IsOfSharding(letter.Sender) && publisher is not null:
-                Refuse(request, publisher.Sender, "its region has buffered akka.cluster.sharding.buffer-size messages");
+                Refuse(request, publisher.Sender, "its region's buffer is full: see akka.cluster.sharding.buffer-size", isOverload: true);
                 break;
         }
     }

@@ -15,6 +15,9 @@ internal sealed class EvictionPolicy(IMembers members, SelfWatch self, AdaptiveT
 
     public IReadOnlyDictionary<string, MemberWatch> Watches => _watches;
 
+    /// <summary>The first answer with the roster, since the last loss or restore of the journal.</summary>
+    public TimeSpan RosterSince { get; set; }
+
     /// <summary>See <see cref="Terms.Misses"/>.</summary>
     public IEnumerable<string> Misses => _watches.Where(watch => watch.Value.IsMissed).Select(watch => watch.Key);
 
@@ -80,7 +83,7 @@ internal sealed class EvictionPolicy(IMembers members, SelfWatch self, AdaptiveT
         var judgesSilence = sharesView || !_watches.Keys.Any(run => IsLivingHolder(run, roster));
         foreach (var (run, watch) in _watches)
         {
-            if (judgesSilence && watch.CommandFor(roster.RowOf(run)) is { } command)
+            if (judgesSilence && watch.CommandFor(roster.RowOf(run), RosterSince) is { } command)
                 yield return command;
         }
 

@@ -188,6 +188,9 @@ internal sealed class LeaseRenewer
         var (before, now) = (Roster, Times.AnsweredAt);
         Roster = answer is null ? null : answer.Roster is { } stored ? Roster.Read(stored) : before;
         _query = new RosterQuery(_query.Key, _query.Answers + 1, Roster?.Version ?? -1, answer?.Mark ?? default);
+        var isSameHistory = Roster?.Version >= before?.Version && Roster?.LostAt == before?.LostAt;
+        if (!isSameHistory)
+            _policy.RosterSince = now;
         if (Roster != before || now - _sentSince > RepeatAfter)
         {
             _sent.Clear();

@@ -71,14 +71,16 @@ internal sealed class MemberWatch(string run, IMembers members, AdaptiveTimeout 
     /// A read that is sent after a suspicion has committed sees it, and gives no lease. This member also sees it only after the commit.
     /// So one lease later, the suspect has none. Its answer and the verdict are in one log, and only the first of them counts.
     /// </remarks>
-    public RosterCommand? CommandFor(RosterRow row)
+    /// <param name="rosterSince">Since when this member has seen the roster. A run that has not enrolled got any lease before that.</param>
+    public RosterCommand? CommandFor(RosterRow row, TimeSpan rosterSince)
     {
         var timeout = _hasRefused ? times.CalmTimeout : Max(_timeout, times.CalmTimeout + _grace);
         var patience = row.IsRevoked || Refuses ? TimeSpan.Zero : timeout - Silence;
         var isSuspicionDue = patience <= row.Terms.Lease && patience < timeout / 2;
         if (row.Suspicion == 0)
             return isSuspicionDue ? new RosterCommand(RosterAction.Suspect, members.Self, run) : null;
-        var isLeaseOver = times.AnsweredAt - _suspectedAt > AdaptiveTimeout.WaitFor(row.Terms.Lease);
+        var lastLease = row.IsEnrolled ? _suspectedAt : rosterSince;
+        var isLeaseOver = times.AnsweredAt - lastLease > AdaptiveTimeout.WaitFor(row.Terms.Lease);
         return patience <= TimeSpan.Zero && isLeaseOver ? new RosterCommand(RosterAction.Evict, members.Self, run, row.Suspicion) : null;
     }
 

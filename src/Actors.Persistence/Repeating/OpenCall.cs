@@ -7,8 +7,8 @@ namespace Actors.Persistence;
 /// <summary>One <c>Ask</c> or <c>AskRepeating</c>. It is the sender of all attempts, so a late reply to an earlier one counts.</summary>
 internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
 {
-    /// <summary>So many refusals are repeated at once. Later ones count as silence.</summary>
-    private const int MaxQuickRepeats = 2;
+    /// <summary>A refused request is sent again after 1, 2, 4 and finally so many reviews.</summary>
+    private const int MaxBackoff = 16;
 
     private readonly CallTable _table;
     private readonly TaskCompletionSource<T> _reply;
@@ -20,7 +20,8 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
     private CancellationTokenRegistration _cancellation;
     private TimeSpan _timeout;
     private bool _isWithRepeater;
-    private int _refusals;
+    private int _backoff = 1;
+    private int _reviewsUntilRepeat;
 
     public OpenCall(CallTable table) : this(table, new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously))
     {
@@ -72,8 +73,17 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
         {
             var lastFailure = _lastFailure is { } failure ? $"; the last failure: {failure}" : "";
             FailUnanswered($"Timeout after {_timeout.TotalSeconds:F2} seconds{lastFailure}");
+            return;
         }
-        else if (Repeats && !_isWithRepeater)
+
+        var isRepeatDue = Volatile.Read(ref _reviewsUntilRepeat) > 0 && Interlocked.Decrement(ref _reviewsUntilRepeat) == 0;
+        if (isRepeatDue && Age < AskRepeater.Window)
+        {
+            _backoff = Math.Min(2 * _backoff, MaxBackoff);
+            Repeat();
+        }
+
+        if (Repeats && !_isWithRepeater)
         {
             _isWithRepeater = true;
             repeater.Add(_reply.Task, Repeat, Age);
@@ -117,8 +127,8 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
         _lastFailure = refusal.Reason;
         if (!Repeats || refusal.IsOverload)
             Fail(Refused(refusal.Reason));
-        else if (Interlocked.Increment(ref _refusals) <= MaxQuickRepeats && Age < AskRepeater.Window)
-            Repeat();
+        else
+            Interlocked.CompareExchange(ref _reviewsUntilRepeat, _backoff, 0);
     }
 
     private EntityFailedException Refused(string reason) => new(reason, isTransient: true) { IsUndelivered = !_isForwarded };

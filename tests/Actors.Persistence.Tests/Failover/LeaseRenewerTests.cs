@@ -158,6 +158,19 @@ public sealed class LeaseRenewerTests
         Assert.Contains("has not told the others", _renewer.Overdue);
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(7, true)]
+    public async Task A_downed_run_that_has_not_enrolled_is_evicted_when_the_roster_is_older_than_any_lease(int seconds, bool isEvicted)
+    {
+        await RunAsync(seconds * Second);
+
+        _renewer.OnDropped(Other, hasCall: true);
+        await RunAsync(2 * Second);
+
+        Assert.Equal(isEvicted, _renewer.Roster!.VerdictOn(Other) is not null);
+    }
+
     [Fact]
     public void A_pause_of_a_half_joined_member_does_not_lengthen_its_wait()
     {

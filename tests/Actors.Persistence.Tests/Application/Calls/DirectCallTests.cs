@@ -125,6 +125,20 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_full_buffer_of_a_region_refuses_an_ask_as_not_applied()
+    {
+        _caller = await _cluster.StartNodeAsync(app => app.AddEntity<Tally>("tallies", new ShardOptions { Role = "nobody" })
+            .ConfigureAkka(akka => akka.AddHocon("akka.cluster.sharding.buffer-size = 10", HoconAddMode.Prepend)));
+        for (var number = 1; number <= 10; number++)
+            Tallies["a"].Tell(new Counted(number));
+
+        var failure = await Assert.ThrowsAsync<EntityFailedException>(() => Tallies["a"].Ask(new Counted(11)));
+
+        Assert.Contains("buffer-size", failure.Message);
+        Assert.True(failure.NotApplied);
+    }
+
+    [Fact]
     public async Task A_request_that_a_later_one_has_overtaken_is_refused()
     {
         await StartAsync();
@@ -185,6 +199,15 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
 
         Assert.IsType<Disassociated>(await answer.Task.WaitAsync(DiaryApp.Patience));
         Assert.Equal(1, await Tallies[_far].Ask(new Counted(1)));
+    }
+
+    [Fact]
+    public async Task The_outlet_is_not_installed_in_a_remoting_without_its_field()
+    {
+        var app = await _cluster.StartNodeAsync(_ => { });
+        var node = new CallNode(app.System, transport: null);
+
+        Assert.False(new CallOutlet(node, new CallPeers(node), new HashSet<string>()).TryInstall(remoting: new object()));
     }
 
     private static CallPeer? PeerOf(DiaryApp app, DiaryApp other) =>

@@ -15,6 +15,7 @@ internal sealed class CallRoute(CallNode node, Address address, CancellationToke
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
+    private readonly Lock _barrierLock = new();
     private readonly List<CallFrame> _held = [];        // while the detour drains
     private volatile CallConnection? _connection;
     private TaskCompletionSource? _barrier;
@@ -47,12 +48,8 @@ internal sealed class CallRoute(CallNode node, Address address, CancellationToke
         }
     }
 
-    /// <summary>Answers need no order.</summary>
-    public void SendAnswer(CallFrame frame)
-    {
-        lock (_lock)
-            Write(frame);
-    }
+    /// <summary>Answers need no order, and take no lock: Akka.Remote may run its reader on a thread that sends a request.</summary>
+    public void SendAnswer(CallFrame frame) => Write(frame);
 
     /// <summary>Completes when no request that was sent so far can still reach a region.</summary>
     public async Task FlushAsync()
@@ -68,7 +65,7 @@ internal sealed class CallRoute(CallNode node, Address address, CancellationToke
 
     public void OnBarrierPassed(long sequence)
     {
-        lock (_lock)
+        lock (_barrierLock)
         {
             _lastPassed = Math.Max(_lastPassed, sequence);
             _barrier?.SetResult();
@@ -84,7 +81,7 @@ internal sealed class CallRoute(CallNode node, Address address, CancellationToke
 
         Task? NextAnswer()
         {
-            lock (_lock)
+            lock (_barrierLock)
                 return _lastPassed >= sequence ? null : (_barrier ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
     }
@@ -111,9 +108,8 @@ internal sealed class CallRoute(CallNode node, Address address, CancellationToke
             return;
         frame.NodeUid = node.Self.Uid;
         Detours.Tell(frame.Encode().ToArray(), OwnDetours);
-        if (_isConnecting || gone.IsCancellationRequested)
+        if (gone.IsCancellationRequested || Interlocked.Exchange(ref _isConnecting, true))
             return;
-        _isConnecting = true;
         ThreadPool.UnsafeQueueUserWorkItem(route => _ = route.ConnectAsync(), this, preferLocal: false);    // without the caller's context
     }
 
@@ -138,8 +134,7 @@ internal sealed class CallRoute(CallNode node, Address address, CancellationToke
         {
             Use(connection: null);
             await Task.Delay(RetryInterval, gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            lock (_lock)
-                _isConnecting = false;
+            Volatile.Write(ref _isConnecting, false);
         }
     }
 

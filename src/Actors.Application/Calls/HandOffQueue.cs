@@ -3,7 +3,6 @@ using System.Reflection;
 using Actors.Persistence;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
-using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
 using Akka.Event;
 

@@ -210,6 +210,15 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
         Assert.False(new CallOutlet(node, new CallPeers(node), new HashSet<string>()).TryInstall(remoting: new object()));
     }
 
+    [Fact]
+    public async Task A_frame_with_JSON_that_may_name_types_is_not_read()
+    {
+        var app = await _cluster.StartNodeAsync(_ => { });
+        var frame = new CallFrame { Serializer = 1, Payload = app.System.Serialization.Serialize(new Unnamed("")) };
+
+        Assert.Contains("is refused", new CallPayloads(app.System).Read(frame, out _)?.Message);
+    }
+
     private static CallPeer? PeerOf(DiaryApp app, DiaryApp other) =>
         NodePlan.Of(app.System).Find<DirectCallsFeature>()!.Peers!.Find(other.Cluster.SelfAddress);
 

@@ -23,9 +23,9 @@ internal sealed class EvictionPolicy(IMembers members, SelfWatch self, AdaptiveT
 
     public bool HasSuspect => _watches.Values.Any(watch => watch.IsSuspected);
 
-    /// <summary>The runs of another Akka cluster that have kept reading the roster for long.</summary>
+    /// <summary>The runs of another Akka cluster that keep reading the roster.</summary>
     public IEnumerable<string> LivingStrangers =>
-        _watches.Where(watch => watch.Value.HasBrokenLink && !members.All.ContainsKey(watch.Key)).Select(watch => watch.Key);
+        _watches.Where(watch => !members.All.ContainsKey(watch.Key) && StaysApart(watch.Value)).Select(watch => watch.Key);
 
     /// <summary>True when this member is admitted to an Akka cluster in which it hears most nodes of the journal.</summary>
     public bool HoldsJournal
@@ -100,6 +100,13 @@ internal sealed class EvictionPolicy(IMembers members, SelfWatch self, AdaptiveT
     public GroupId? GroupThatNeeds(string run, Roster roster) => members.All.ContainsKey(run)
         ? members.Placement.GroupThatNeeds(run, others: members.All.Keys.Where(other => other != run && IsSound(other, roster)))
         : null;
+
+    // A stranger may be a newcomer of this cluster, so the gossip gets time. An orphan that must yield has none to wait for.
+    private bool StaysApart(MemberWatch stranger)
+    {
+        var hasJustRead = stranger.HasRead && stranger.Silence == TimeSpan.Zero;
+        return stranger.HasBrokenLink || (hasJustRead && self.IsOrphan && !HoldsJournal);
+    }
 
     private bool IsLivingHolder(string run, Roster roster) =>
         roster.RowOf(run) is { IsEnrolled: true, IsRevoked: false } && _watches[run].HasRead && _watches[run].Silence < times.CalmTimeout;

@@ -16,7 +16,9 @@ internal sealed class FailoverHealth(
     private string? _warned;
 
     /// <summary>True while this process gets no lease, although other members do. Requests should go to those.</summary>
-    private bool IsShutOut => !gates.Entities.IsOpen && (members.All.Count == 0 ? joinGuard.IsStuck : LivingStranger is not null);
+    private bool IsShutOut => renewer.YieldedTo is not null || (!gates.Entities.IsOpen && IsOutsideCluster);
+
+    private bool IsOutsideCluster => members.All.Count == 0 ? joinGuard.IsStuck : LivingStranger is not null;
 
     // To an enrolled member, a stranger is one that has left. Its last reads count only as long as the roster answers.
     private string? LivingStranger => IsAnswered && renewer.Roster?.RowOf(members.Self).IsEnrolled is false

@@ -14,10 +14,14 @@ internal sealed class SelfWatch(IMembers members, AdaptiveTimeout times)
     private (MemberStatus? Status, int Members) _progress;
     private TimeSpan _ignored;
     private TimeSpan _stalled;
+    private bool _wasWelcomed;
 
     /// <summary>True while some earlier members may not know this one, and no other is left to tell them.</summary>
     /// <remarks>Later members do not count. Otherwise two newcomers would vouch for each other.</remarks>
     public bool IsHalfJoined => MembersWith(JoinAck.Missing).Any() && MembersWith(JoinAck.Given).All(members.IsUnheard);
+
+    /// <summary>True when all earlier members have gone. No gossip can tell this one of the members that they have admitted.</summary>
+    public bool IsOrphan => _wasWelcomed && !MembersWith(JoinAck.Missing).Any() && !MembersWith(JoinAck.Given).Any();
 
     /// <summary>Why this process must end and join again; usually null.</summary>
     public string? Overdue
@@ -41,6 +45,7 @@ internal sealed class SelfWatch(IMembers members, AdaptiveTimeout times)
         _ignored = isIgnored ? _ignored + passed : TimeSpan.Zero;
 
         var all = members.All;
+        _wasWelcomed = _wasWelcomed || all.Values.Any(member => member.Ack is not JoinAck.NotNeeded);
         MemberStatus? status = all.TryGetValue(members.Self, out var self) ? self.Status : null;
         var isPassing = status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Leaving;
         var isExplained = members.WaitsForOthers || hasBrokenLink;

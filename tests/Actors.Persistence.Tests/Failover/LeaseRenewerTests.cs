@@ -87,6 +87,21 @@ public sealed class LeaseRenewerTests
         Assert.Equal((holdsJournal, holdsJournal ? null : Other), (_gates.Singletons.IsOpen, _renewer.YieldedTo));
     }
 
+    [Fact]
+    public async Task A_newcomer_whose_earlier_members_have_all_gone_yields_to_a_living_stranger_at_once()
+    {
+        HalfJoin(MemberStatus.Joining);
+        _renewer.Tick(poolWaits: false, hasDebugger: false);
+        await EnrolAsync(Newcomer);
+        await RunBesideAsync([Other, Newcomer], seconds: 2);
+        Assert.Null(_renewer.YieldedTo);
+
+        _world.Members.Remove(Other);
+        await RunBesideAsync([Newcomer], seconds: 1);
+
+        Assert.Equal(Newcomer, _renewer.YieldedTo);
+    }
+
     // The renewer gets no ticks here, so no time limit ends it first.
     [Theory]
     [InlineData(MemberStatus.Joining)]

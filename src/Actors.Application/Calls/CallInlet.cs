@@ -75,7 +75,7 @@ internal sealed class CallInlet(CallNode node, CallPeers peers) : MinimalActorRe
         {
             var reason = $"{node.Self.Address} cannot read a message to an entity of '{frame.Region}': {failure?.Message}";
             node.Log.Warning("{0}", reason);
-            (sender as ICaller)?.Tell(new CallRefusal(reason), ActorRefs.NoSender);
+            DroppedCalls.Refuse(sender, reason);
             return;
         }
 

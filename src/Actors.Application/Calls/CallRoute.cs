@@ -11,6 +11,7 @@ namespace Actors.Calls;
 internal sealed class CallRoute(CallNode node, Address address, CancellationToken gone)
 {
     private const int FailuresBeforeWarning = 30;
+    private const int BytesPerBarrier = 1 << 20;
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
@@ -21,7 +22,8 @@ internal sealed class CallRoute(CallNode node, Address address, CancellationToke
     private TaskCompletionSource? _barrier;
     private bool _isConnecting;
     private bool _isDraining;
-    private long _heldBytes;
+    private bool _isConfirming;
+    private long _detourBytes;                          // of the requests that may still wait in Akka.Remote
     private long _lastRequest;
     private long _lastPassed;
     private int _failures;
@@ -39,11 +41,13 @@ internal sealed class CallRoute(CallNode node, Address address, CancellationToke
     {
         lock (_lock)
         {
-            var isFull = _connection is { IsFull: true } || _heldBytes > StreamAssociation.MaxWaitingBytes;
+            var isFull = _connection is { IsFull: true } || _detourBytes > StreamAssociation.MaxWaitingBytes;
             if (isFull && frame.Call != 0)
                 return false;
             SendInOrder(frame);
             _lastRequest = frame.Sequence;
+            if (_connection is null)
+                CountDetour(frame.MaxLength);
             return true;
         }
     }
@@ -73,6 +77,26 @@ internal sealed class CallRoute(CallNode node, Address address, CancellationToke
         }
     }
 
+    // Akka.Remote does not tell the length of its queue, so barriers confirm what has left it.
+    private void CountDetour(long bytes)
+    {
+        _detourBytes += bytes;
+        if (_isConfirming || _detourBytes < BytesPerBarrier)
+            return;
+        _isConfirming = true;
+        _ = ConfirmAsync(_detourBytes);
+    }
+
+    private async Task ConfirmAsync(long bytes)
+    {
+        await FlushAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        lock (_lock)
+        {
+            _isConfirming = false;
+            CountDetour(-bytes);
+        }
+    }
+
     /// <exception cref="TimeoutException">The barrier or its answer is lost, or late.</exception>
     private async Task PassedAsync(long sequence)
     {
@@ -92,14 +116,10 @@ internal sealed class CallRoute(CallNode node, Address address, CancellationToke
     private void SendInOrder(CallFrame frame)
     {
         frame.Sequence = node.NextSequence();
-        if (!_isDraining)
-        {
+        if (_isDraining)
+            _held.Add(frame);
+        else
             Write(frame);
-            return;
-        }
-
-        _held.Add(frame);
-        _heldBytes += frame.MaxLength;
     }
 
     private void Write(CallFrame frame)
@@ -158,7 +178,6 @@ internal sealed class CallRoute(CallNode node, Address address, CancellationToke
             _isDraining = false;
             _held.ForEach(Write);
             _held.Clear();
-            _heldBytes = 0;
         }
     }
 }

@@ -29,9 +29,10 @@ internal sealed class DirectCallsFeature(IEnumerable<string> entities) : NodeFea
         port.Accept = (first, connection) =>
             first.Span.StartsWith(CallConnection.Title) ? new CallListener(connection, inlet, node.Log).Greet(first, peers) : null;
         Cluster.Get(system).Subscribe(peers, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
-        new DroppedCalls(system).Subscribe();
+        var regions = entities.Select(Uri.EscapeDataString).ToHashSet();
+        new DroppedCalls(system, peers, regions).Subscribe();
 
-        var outlet = new CallOutlet(node, peers, entities.Select(Uri.EscapeDataString).ToHashSet());
+        var outlet = new CallOutlet(node, peers, regions);
         if (HandOffQueue.IsPossible && outlet.TryInstall(((IRemoteActorRefProvider)system.Provider).Transport))
             Peers = peers;
         else

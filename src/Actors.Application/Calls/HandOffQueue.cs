@@ -1,10 +1,7 @@
-using System.Collections;
-using System.Reflection;
 using Actors.Persistence;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Dispatch.MessageQueues;
-using Akka.Event;
 
 namespace Actors.Calls;
 
@@ -15,13 +12,12 @@ namespace Actors.Calls;
 /// </remarks>
 internal sealed class HandOffQueue(IMessageQueue inner, ActorRefWithCell region, CallPeers peers) : IMessageQueue, IQueueWrapper
 {
-    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
-
     private static readonly ShardMessage Begin = new("BeginHandOff");
     private static readonly ShardMessage Ack = new("BeginHandOffAck");
     private static readonly ShardMessage HandOff = new("HandOff");
 
     private Envelope? _handOff;
+    private bool _isWatched;
 
     public static bool IsPossible => MailboxQueues.CanReplace && Begin.Exists && Ack.Exists && HandOff.Exists;
 
@@ -41,6 +37,9 @@ internal sealed class HandOffQueue(IMessageQueue inner, ActorRefWithCell region,
 
     public bool TryDequeue(out Envelope envelope)
     {
+        if (!_isWatched)
+            ForgottenBuffers.WatchRegion(region);
+        _isWatched = true;
         if (_handOff is { } due)
         {
             envelope = due;
@@ -59,7 +58,7 @@ internal sealed class HandOffQueue(IMessageQueue inner, ActorRefWithCell region,
             }
             else if (HandOff.ShardIn(envelope.Message) is { } leaving)
             {
-                _ = ReportBuffersAsync(ChildFor(leaving));
+                ForgottenBuffers.WatchShard(ChildFor(leaving));
                 _handOff = envelope;
                 envelope = new Envelope(Begin.For(leaving), ActorRefs.Nobody);
             }
@@ -71,21 +70,6 @@ internal sealed class HandOffQueue(IMessageQueue inner, ActorRefWithCell region,
     }
 
     public void CleanUp(IActorRef owner, IMessageQueue deadletters) => inner.CleanUp(owner, deadletters);
-
-    // A shard keeps the messages of a passivating entity, and forgets them at its stop.
-    private static async Task ReportBuffersAsync(ActorRefWithCell? shard)
-    {
-        var actor = shard?.Underlying is ActorCell cell ? typeof(ActorCell).GetProperty("Actor", Private)?.GetValue(cell) : null;
-        if (shard is null || actor?.GetType().GetField("_messageBuffers", Private)?.GetValue(actor) is not IEnumerable buffers)
-            return;
-        await shard.WatchAsync().ConfigureAwait(false);
-        foreach (var entry in buffers)
-        {
-            var buffer = entry.GetType().GetProperty("Value")?.GetValue(entry) as IEnumerable<(object, IActorRef)>;
-            foreach (var (message, sender) in buffer ?? [])
-                shard.Provider.DeadLetters.Tell(new Dropped(message, "its shard has moved", sender, shard), ActorRefs.NoSender);
-        }
-    }
 
     private ActorRefWithCell? ChildFor(string shard) => region.GetSingleChild(Uri.EscapeDataString(shard)) as ActorRefWithCell;
 

@@ -41,9 +41,7 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
         await StartAsync();
         var port = SharedPort.Of(_host.System);
         var accept = port.Accept;
-        port.Accept = null;
-        PeerOf(_host, _caller)!.Incoming!.Dispose();
-        await Eventually.TrueAsync("the connection is closed", () => !Route.IsDirect);
+        await ClosePortAsync();
 
         await SendUntilAsync(() => _sent > 300);
         Assert.False(Route.IsDirect);
@@ -72,6 +70,7 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
         await Tallies[_far].Ask(new Try("begin to passivate"));
         var once = Tallies[_far].Ask(new Counted(1));
         var repeating = Tallies[_far].AskRepeating(new Counted(2));
+        var ofAkka = Tallies.Region.Ask(new ShardingEnvelope(_far, new Counted(3)));
         var forwarded = Tallies[_near].Ask(new Try("forward: persist", _far));
         var nested = Tallies[_near].Ask(new Try("ask: persist", _far));
         await Tallies[_near].Ask(new Where());
@@ -81,6 +80,7 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
         Assert.True((await Assert.ThrowsAsync<EntityFailedException>(() => once)).NotApplied);
         Assert.False((await Assert.ThrowsAsync<EntityFailedException>(() => forwarded)).NotApplied);
         Assert.False((await Assert.ThrowsAsync<EntityFailedException>(() => nested)).NotApplied);
+        Assert.True((await Assert.ThrowsAsync<EntityFailedException>(() => ofAkka)).IsTransient);
         Assert.Equal(2, await repeating);
         Assert.DoesNotContain(1, Tally.Of(_far));
     }
@@ -102,16 +102,21 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
             Assert.Contains(reason, (await Assert.ThrowsAsync<SerializationException>(() => call)).Message);
     }
 
-    [Fact]
-    public async Task A_full_queue_refuses_an_ask_as_not_applied_and_keeps_each_tell()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_full_queue_refuses_an_ask_as_not_applied_and_keeps_each_tell(bool hasConnection)
     {
         await StartAsync();
+        if (!hasConnection)
+            await ClosePortAsync();
+        var tells = hasConnection ? 600 : 200;      // the buffers of the sockets do not count for a connection
         var padding = new string('x', 100_000);
         Task refused;
 
         lock (PeerOf(_host, _caller)!.Receiving)
         {
-            for (var number = 1; number <= 600; number++)
+            for (var number = 1; number <= tells; number++)
                 Tallies[_far].Tell(new Counted(number, IsAsked: false, padding));
             refused = Tallies[_far].Ask(new Counted(0));
             ((IAsyncResult)refused).AsyncWaitHandle.WaitOne(DiaryApp.Patience);
@@ -119,9 +124,10 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
 
         var failure = await Assert.ThrowsAsync<EntityFailedException>(() => refused);
         Assert.Contains("is full", failure.Message);
-        await Eventually.TrueAsync("the last tell has arrived", () => Tally.Of(_far).Contains(600));
+        await Eventually.TrueAsync("the last tell has arrived", () => Tally.Of(_far).Contains(tells));
         Assert.True(failure.NotApplied);
-        Assert.Equal(Enumerable.Range(1, 600), Tally.Of(_far));
+        Assert.Equal(Enumerable.Range(1, tells), Tally.Of(_far));
+        await Eventually.TrueAsync("calls pass", async () => await Record.ExceptionAsync(() => Tallies[_far].Ask(new Where())) is null);
     }
 
     [Fact]
@@ -136,6 +142,17 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
 
         Assert.Contains("buffer-size", failure.Message);
         Assert.True(failure.NotApplied);
+    }
+
+    [Fact]
+    public async Task A_region_that_stops_with_an_ask_in_its_buffer_refuses_it_as_not_applied()
+    {
+        _caller = await _cluster.StartNodeAsync(app => app.AddEntity<Tally>("tallies", new ShardOptions { Role = "nobody" }));
+        var buffered = Tallies["a"].Ask(new Counted(1));
+
+        Tallies.Region.Tell(PoisonPill.Instance);
+
+        Assert.True((await Assert.ThrowsAsync<EntityFailedException>(() => buffered)).NotApplied);
     }
 
     [Fact]
@@ -235,6 +252,13 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
         _far = await IdOnAsync(_host);
         if (isDirect)
             await ConnectAsync();
+    }
+
+    private Task ClosePortAsync()
+    {
+        SharedPort.Of(_host.System).Accept = null;
+        PeerOf(_host, _caller)!.Incoming!.Dispose();
+        return Eventually.TrueAsync("the connection is closed", () => !Route.IsDirect);
     }
 
     private Task ConnectAsync() => Eventually.TrueAsync("the calls are direct", async () =>

@@ -1,5 +1,6 @@
 using System.Text;
 using Actors.Hosting.Journals;
+using Actors.Persistence.EntityStore;
 using Actors.Persistence.Import;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -28,6 +29,10 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
 
     public TimeSpan Patience => patience;
 
+    public bool SyncsSlowly => Batches.SyncsSlowly;
+
+    public EntityJournal Entities => field ?? LazyInitializer.EnsureInitialized(ref field, () => new EntityJournal(this));
+
     private WriteBatches Batches => field ?? LazyInitializer.EnsureInitialized(ref field, NewBatches);
 
     public static OperationFailedException DeletedDuringRecovery(string id, long number) => new(
@@ -46,6 +51,19 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     {
         var command = Begin(JournalRequest.Write, id);
         command.Int64(first);
+        await AddEventsAsync(command, events).ConfigureAwait(false);
+        var reply = new ByteReader(await Batches.SubmitAsync(id, command).ConfigureAwait(false));
+        if (!reply.Bool())
+        {
+            throw new OperationFailedException(
+                Outcome.Failed, $"event {first} of '{id}' was not stored, because the journal has events up to {reply.Int64()}: another actor with this persistence id writes too, or did so a moment ago");
+        }
+    }
+
+    /// <summary>Writes the number and the records of events. Large ones are stored in parts first.</summary>
+    public async ValueTask AddEventsAsync(
+        ByteWriter command, IReadOnlyList<(ReadOnlyMemory<byte> Content, IReadOnlyList<string> Tags)> events)
+    {
         command.Int32(events.Count);
         foreach (var (content, tags) in events)
         {
@@ -53,13 +71,6 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
             command.Int32(0);
             new EventRecord(await StoreAsync(content).ConfigureAwait(false), tags).Write(command);
             command.SetInt32(start - sizeof(int), command.Length - start);
-        }
-
-        var reply = new ByteReader(await Batches.SubmitAsync(id, command).ConfigureAwait(false));
-        if (!reply.Bool())
-        {
-            throw new OperationFailedException(
-                Outcome.Failed, $"event {first} of '{id}' was not stored, because the journal has events up to {reply.Int64()}: another actor with this persistence id writes too, or did so a moment ago");
         }
     }
 
@@ -363,8 +374,11 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
         if (command.Length > Uploads.PartBytes + 64)
         {
             var parts = await SendPartsAsync(command.Memory).ConfigureAwait(false);
+            var kind = command.Written[0];
             command = Begin(JournalRequest.Assemble);
             parts.Write(command);
+            if ((JournalRequest)kind is JournalRequest.CommitEntities)
+                command.Byte(kind);     // the leader must see that the entry needs a wall time
         }
 
         // An election with one slow sync looks like a lost quorum. An unknown outcome would stop the persistent actor.

@@ -18,7 +18,10 @@ internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients, string
 
     public int Count => clients.Count;
 
-    public IReadOnlyList<string> Names => [.. clients.Select(client => client.Group.Id.Value)];
+    /// <summary>For reads that need neither the right number of groups nor the end of an import.</summary>
+    public IReadOnlyList<JournalClient> Unchecked => clients;
+
+    public IReadOnlyList<string> Names => field ??= [.. clients.Select(client => client.Group.Id.Value)];
 
     /// <summary>The same groups with another time limit for their requests.</summary>
     public JournalGroups Within(TimeSpan limit) =>

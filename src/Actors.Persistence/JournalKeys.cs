@@ -7,6 +7,9 @@ namespace Actors.Persistence;
 /// <remarks>Names have their length before them, so that no name is the beginning of another one. Numbers are big-endian, so that their keys are in order.</remarks>
 internal static class JournalKeys
 {
+    /// <summary>See <see cref="EntityStore.EntitySpace"/>.</summary>
+    public const byte EntityKind = (byte)'z';
+
     private const byte CountersKind = (byte)'c', GroupsKind = (byte)'g', SeparateKind = (byte)'h';
     private const byte IdKind = (byte)'i', IdPlaceKind = (byte)'j', SkippedKind = (byte)'k';
     private const byte EventKind = (byte)'e', PlaceKind = (byte)'o', TagKind = (byte)'t', RemovalsKind = (byte)'r';

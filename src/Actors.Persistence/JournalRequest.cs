@@ -44,6 +44,9 @@ internal enum JournalRequest : byte
     /// <summary>Empties a journal that an import has filled. From the seventh level on.</summary>
     DiscardImport = 16,
 
+    /// <summary>Some <see cref="EntityStore.EntityCommit"/>s, each with its own answer. From the eighth level on.</summary>
+    CommitEntities = 17,
+
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,
@@ -60,4 +63,5 @@ internal enum JournalRequest : byte
     ReadImport = 77,
     ReadSummaries = 78,
     ReadSummariesWithSums = 79,
+    ReadEntity = 80,
 }

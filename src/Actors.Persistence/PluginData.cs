@@ -32,6 +32,9 @@ internal sealed class PluginData
         Settled = SettleAsync(awaitsRestore, end);
     }
 
+    /// <summary>An event adapter need not be thread-safe, because Akka's journals call it from one actor.</summary>
+    public Lock Adapting { get; } = new();
+
     /// <summary>The groups, if this node knows them already.</summary>
     public JournalGroups? Known => _known;
 

@@ -22,9 +22,6 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     private readonly WriteReplies _replies = new(Context.Self);
     private readonly Func<EncodedWrite, Task> _write;
 
-    /// <summary>An event adapter need not be thread-safe, because Akka's journals call it from one actor.</summary>
-    private readonly Lock _adapting = new();
-
     /// <summary>For writes. Null unless the settings let a circuit breaker act before the journal's own time-out.</summary>
     private readonly CircuitBreaker? _breaker;
 
@@ -130,7 +127,7 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
         try
         {
             List<AtomicWrite> adapted;
-            lock (_adapting)
+            lock (_data.Adapting)
                 adapted = [.. PreparePersistentBatch(request.Messages)];
             if (request.ActorInstanceId == PluginClient.CopyInstance)
                 adapted = [.. adapted.Zip(request.Messages.OfType<AtomicWrite>(), WithTimesOf)];

@@ -29,6 +29,7 @@ public static class JournalCopy
     /// Events that the source has deleted since an earlier copy are deleted in the target too. Offsets and the order between ids are
     /// lost, and events are read and written again with today's classes. <see cref="SqlImportHosting.WithSqlImport"/> keeps all that.
     /// If the last event of an id is skipped, another kind of journal uses its sequence number again.
+    /// An entity with waiting messages, timers or effects is refused. Receipts and automatic snapshots are not copied.
     /// </remarks>
     /// <param name="system">An actor system with the settings of all four plugins, and the serializers of the events.</param>
     /// <param name="ids">
@@ -48,6 +49,7 @@ public static class JournalCopy
         return ids
             .SelectAsyncUnordered(IdsAtOnce, async id =>
             {
+                await source.RequireNoBacklogAsync(id).ConfigureAwait(false);
                 var snapshot = await source.LoadSnapshotAsync(id).ConfigureAwait(false);     // first, so that it is not ahead of the copied events
                 var events = await CopyEventsAsync(id, source, target, snapshot?.Metadata).ConfigureAwait(false);
                 return (Events: events, HasSnapshot: snapshot is not null && await target.SaveIfNewerAsync(snapshot).ConfigureAwait(false));

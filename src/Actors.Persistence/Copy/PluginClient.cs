@@ -26,6 +26,17 @@ internal sealed class PluginClient(ActorSystem system, JournalPlugins plugins, C
         return ([.. answers.OfType<ReplayedMessage>().Select(answer => answer.Persistent)], ((RecoverySuccess)answers[^1]).HighestSequenceNr);
     }
 
+    /// <exception cref="InvalidOperationException">A copy of the id would lose work that waits.</exception>
+    public async Task RequireNoBacklogAsync(string id)
+    {
+        var journal = _replicated is null ? null : await _replicated.ReaderAsync(id).ConfigureAwait(false);
+        if (journal is not null && await journal.Entities.HasBacklogAsync(id).ConfigureAwait(false))
+        {
+            throw new InvalidOperationException(
+                $"'{id}' was not copied, because its messages, timers or effects would be lost: wait, or drop them with 'actors backlog'");
+        }
+    }
+
     /// <summary>Null when the event is missing.</summary>
     public async Task<IPersistentRepresentation?> FindAsync(string id, long number)
         => await ReplayAsync(id, number, number, 1).ConfigureAwait(false) is ([var found, ..], _) ? found : null;

@@ -1,3 +1,4 @@
+using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Wire;
 
@@ -18,6 +19,8 @@ internal static class EventDeletions
             ? WithRanges(state, id, record, subscriptions)
             : WithCopies(state, id, record, subscriptions);
         subscriptions.Save();
+        if (removed == record.Highest)
+            HistoryChanges.OnAllEventsDeleted(context, id.Span);
         (record with { Removed = removed }).Save(state, id.Span);
         return removed < record.Deleted || JournalMachine.RemoveForgottenParts(context);
     }

@@ -20,7 +20,7 @@ internal sealed class EventWrites
     private long _place;
     private int _accepted;
 
-    private EventWrites(ApplyContext context)
+    public EventWrites(ApplyContext context)
     {
         (_context, _state) = (context, context.State);
         _now = context.Timestamp.ToUnixTimeSeconds();
@@ -69,6 +69,13 @@ internal sealed class EventWrites
             return;
         }
 
+        answer.Int64(Append(id, known, number, ref reader));
+    }
+
+    /// <summary>Stores events from a number on, and returns the last number.</summary>
+    public long Append(ReadOnlySpan<byte> id, IdRecord? known, long number, ref ByteReader reader)
+    {
+        var record = known ?? IdRecord.New;
         _accepted++;
         _topics.Add(Topics.AllEvents);
         _topics.Add(Topics.OfId(id));
@@ -84,7 +91,7 @@ internal sealed class EventWrites
         for (var left = count; left > 0; left--)
             Add(id, number++, reader.Block(), usesRuns);
         (record with { Highest = number - 1, WrittenAt = _now }).Save(_state, id);
-        answer.Int64(number - 1);
+        return number - 1;
     }
 
     /// <summary>A run saves work only if it fills while it is in memory. Otherwise each event would read it and store it again.</summary>
@@ -148,7 +155,7 @@ internal sealed class EventWrites
     }
 
     /// <summary>Removes the parts of refused events. No deletion would ever reach them.</summary>
-    private void DropParts(ref ByteReader events)
+    public void DropParts(ref ByteReader events)
     {
         for (var left = events.Int32(); left > 0; left--)
         {
@@ -157,7 +164,7 @@ internal sealed class EventWrites
         }
     }
 
-    private void End()
+    public void End()
     {
         if (_accepted == 0)
             return;

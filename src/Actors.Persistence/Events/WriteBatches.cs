@@ -45,7 +45,7 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
 
     private bool KeepsOneInFlight => _flying > 0 && _nearCommands > 0 && !SyncsSlowly;
 
-    /// <param name="command">A whole <see cref="JournalRequest.Write"/>.</param>
+    /// <param name="command">A whole <see cref="JournalRequest.Write"/>, or one commit of an entity. All must be of one kind.</param>
     /// <returns>The answer to that command.</returns>
     public Task<ReadOnlyMemory<byte>> SubmitAsync(string id, ByteWriter command)
     {
@@ -78,7 +78,8 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
     private static ByteWriter Join(List<Write> writes)
     {
         var command = new ByteWriter(writes.Sum(write => write.Command.Length));
-        command.Byte((byte)JournalRequest.WriteMany);
+        var kind = (JournalRequest)writes[0].Command.Written[0];
+        command.Byte((byte)(kind is JournalRequest.Write ? JournalRequest.WriteMany : kind));
         foreach (var write in writes)
             command.Raw(write.Command.Written[1..]);
         return command;

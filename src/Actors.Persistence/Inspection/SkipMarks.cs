@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Actors.Hosting.Journals;
+using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Wire;
 
@@ -46,6 +47,7 @@ internal static class SkipMarks
         rows.Remove(state, number);
         state.Put(JournalKeys.Event(id.Span, number), changed.ToArray());
         Count(state, id.Span, mark.Skipped ? 1 : -1);
+        HistoryChanges.OnMarked(context, id.Span);
     }
 
     /// <summary>The marks in the row of an event, the oldest first.</summary>

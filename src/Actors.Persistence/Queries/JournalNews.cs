@@ -4,7 +4,8 @@ using Actors.Replication.Client;
 namespace Actors.Persistence;
 
 /// <summary>Wakes the live queries that a change of the journal concerns. One watch of the group serves all queries of a node.</summary>
-internal sealed class JournalNews(JournalClient journal, Jobs jobs)
+/// <param name="key">Limits the watch to the changes with this key; null for all.</param>
+internal sealed class JournalNews(JournalClient journal, Jobs jobs, byte[]? key = null)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -47,7 +48,7 @@ internal sealed class JournalNews(JournalClient journal, Jobs jobs)
     {
         var seen = await journal.PresentAsync().ConfigureAwait(false);
         Wake([]);       // waiting queries have perhaps read before this index
-        await foreach (var change in journal.Group.WatchAsync(JournalMachine.News, seen, stop).ConfigureAwait(false))
+        await foreach (var change in journal.Group.WatchAsync(key ?? JournalMachine.News, seen, stop).ConfigureAwait(false))
             Wake(Topics.Decode(change.Payload));
     }
 

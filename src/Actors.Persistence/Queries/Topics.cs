@@ -13,6 +13,7 @@ internal static class Topics
 {
     public const int AllEvents = 0;
     public const int NewIds = 1;
+    public const int DueEntities = 2;
 
     private const int MaxPerWrite = 256;
 

@@ -19,11 +19,11 @@ public sealed class EntityFailedException : Exception
     /// <summary>True when the journal has failed, or the entity has stopped. False for a fault in the entity's code.</summary>
     public bool IsTransient { get; }
 
-    /// <summary>True when the request has not reached its entity, and never will. It is safe to send it again.</summary>
-    public bool NotApplied => IsUndelivered && !this.Has(FailureMark.MayBeApplied);
+    /// <summary>True when the request has not changed its entity, and never will. It is safe to send it again.</summary>
+    public bool NotApplied => HasChangedNothing && !this.Has(FailureMark.MayBeApplied);
 
     /// <summary>It is not serialized, because an entity that passes this failure on has had its own request.</summary>
-    internal bool IsUndelivered { get; init; }
+    internal bool HasChangedNothing { get; init; }
 
     /// <inheritdoc/>
     public override void GetObjectData(SerializationInfo info, StreamingContext context)

@@ -36,9 +36,9 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
 
     public required IActorRef Recipient { get; init; }
 
-    public required object Request { get; init; }
+    public required object Request { get; set; }
 
-    public required bool Repeats { get; init; }
+    public required bool Repeats { get; set; }
 
     public long Number { get; }
 
@@ -48,6 +48,9 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
         : (InternalCurrentActorCellKeeper.Current?.Sender as ITracedSender)?.TraceParent;
 
     public override ActorPath Path => field ??= CallTable.PathOf(_table.Path.Address, Number);
+
+    /// <summary>True when a new call after a timeout cannot do harm.</summary>
+    protected virtual bool IsSafeToCallAgain => Repeats;
 
     private TimeSpan Age => Stopwatch.GetElapsedTime(_start);
 
@@ -122,27 +125,36 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
             Provider.DeadLetters.Tell(message, this);
     }
 
+    /// <summary>The message of a repetition; null for none.</summary>
+    protected virtual object? NextAttempt() => Request;
+
+    protected void RepeatSoon(string failure)
+    {
+        _lastFailure = failure;
+        Interlocked.CompareExchange(ref _reviewsUntilRepeat, _backoff, 0);
+    }
+
     private void OnRefusal(CallRefusal refusal)
     {
-        _lastFailure = refusal.Reason;
         if (!Repeats || refusal.IsOverload)
             Fail(Refused(refusal.Reason));
         else
-            Interlocked.CompareExchange(ref _reviewsUntilRepeat, _backoff, 0);
+            RepeatSoon(refusal.Reason);
     }
 
-    private EntityFailedException Refused(string reason) => new(reason, isTransient: true) { IsUndelivered = !_isForwarded };
+    private EntityFailedException Refused(string reason) => new(reason, isTransient: true) { HasChangedNothing = !_isForwarded };
 
     private void FailUnanswered(string reason)
     {
         var failure = new AskTimeoutException(UnansweredText(reason));
-        Fail(Repeats ? failure.With(FailureMark.Repeatable) : failure);
+        Fail(IsSafeToCallAgain ? failure.With(FailureMark.Repeatable) : failure);
     }
 
-    private void Fail(Exception failure)
+    /// <param name="isOfAllAttempts">True when no other attempt can have another outcome.</param>
+    protected void Fail(Exception failure, bool isOfAllAttempts = false)
     {
         if (End())
-            _reply.TrySetException(_wasRepeated ? failure.With(FailureMark.MayBeApplied) : failure);
+            _reply.TrySetException(_wasRepeated && !isOfAllAttempts ? failure.With(FailureMark.MayBeApplied) : failure);
     }
 
     private void Cancel(CancellationToken token)
@@ -164,7 +176,7 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
     {
         _wasRepeated = true;
         Interlocked.MemoryBarrier();
-        if (!_hasEnded)
-            Recipient.Tell(Request, this);
+        if (!_hasEnded && NextAttempt() is { } attempt)
+            Recipient.Tell(attempt, this);
     }
 }

@@ -162,6 +162,9 @@ public abstract class ApplyContext
     /// <summary>The number of messages in the group's backlog.</summary>
     internal virtual long WaitingMessages => 0;
 
+    /// <summary>The group's <c>token-retention</c>.</summary>
+    internal virtual long TokenRetentionMs => throw new NotSupportedException();
+
     /// <summary>The trace that new messages, timers and effects continue.</summary>
     internal virtual StoredTrace Trace
     {

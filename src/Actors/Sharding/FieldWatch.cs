@@ -45,7 +45,7 @@ internal sealed class FieldWatch
     private static bool KeepsNoData(object value) =>
         IsImmutable(value.GetType()) || value is Regex or JsonSerializerOptions or IValueCodec or MemberInfo or Uri or Lock;
 
-    private static bool IsImmutable(Type type, int depth = 0)
+    public static bool IsImmutable(Type type, int depth = 0)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
         if (DeepEquality.IsScalar(type))

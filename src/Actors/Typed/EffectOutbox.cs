@@ -16,7 +16,7 @@ namespace Actors.Typed;
 /// </remarks>
 internal sealed class EffectOutbox(MachineCall call)
 {
-    private const int MaxEffectBytes = 8_000;       // an effect must fit the reply to a claim
+    public const int MaxEffectBytes = 8_000;       // an effect must fit the reply to a claim
 
     private readonly Cells _waiting = new(call, CellKind.Effects, "waiting");
     private readonly Cells _done = new(call, CellKind.Effects, "done");

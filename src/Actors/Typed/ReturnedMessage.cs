@@ -6,24 +6,38 @@ namespace Actors.Typed;
 /// <summary>A message that its target has refused. It has changed nothing there.</summary>
 public sealed class ReturnedMessage
 {
-    private readonly ReadOnlyMemory<byte> _message;
-    private readonly IValueCodec _codec;
+    private readonly IValueCodec? _codec;
+    private readonly object? _value;
 
-    internal ReturnedMessage((string Name, string? ShardKey) target, string reason, ReadOnlyMemory<byte> message, IValueCodec codec) =>
-        ((Target, ShardKey), Reason, _message, _codec) = (target, reason, message, codec);
+    internal ReturnedMessage((string Name, string? ShardKey) target, string reason, ReadOnlyMemory<byte> message, IValueCodec codec)
+        : this(target.Name, target.ShardKey, reason, value: null)
+    {
+        Bytes = message;
+        _codec = codec;
+    }
 
-    /// <summary>The name of the keyspace or group.</summary>
+    internal ReturnedMessage(string target, string? shardKey, string reason, object? value)
+    {
+        Target = target;
+        ShardKey = shardKey;
+        Reason = reason;
+        _value = value;
+    }
+
+    /// <summary>The name of the keyspace, group or type of entity.</summary>
     public string Target { get; }
 
-    /// <summary>The shard key in that keyspace; null for a group.</summary>
+    /// <summary>The shard key in that keyspace, or the entity's id; null for a group.</summary>
     public string? ShardKey { get; }
 
     /// <summary>The target's reason, as a client would get it.</summary>
     public string Reason { get; }
 
+    internal ReadOnlyMemory<byte> Bytes { get; }
+
     /// <summary>The message, as its own type or as the target's type of commands.</summary>
     /// <exception cref="CommandRejectedException">It has another type.</exception>
-    public TMessage Read<TMessage>() => MessageCodec<TMessage>.Instance.Decode(_message.Span, _codec) is TMessage message
+    public TMessage Read<TMessage>() => (_value ?? MessageCodec<TMessage>.Instance.Decode(Bytes.Span, _codec!)) is TMessage message
         ? message
         : throw new CommandRejectedException($"the returned message is no {typeof(TMessage).Name}: read it as its base type");
 }

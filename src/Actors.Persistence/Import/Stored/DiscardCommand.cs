@@ -24,6 +24,8 @@ internal static class DiscardCommand
         var hasNewEvents = counters.Import is ImportPhase.Switched && reader.Int64() != counters.Events;
         if (!isAsSeen || hasNewEvents)
             throw new CommandRejectedException("the journal has changed meanwhile: stop the processes that use it, and discard again");
+        if (context.Backlog is { IsEmpty: false })
+            throw new CommandRejectedException("entities have messages, timers or effects in the journal: drop them with 'actors backlog'");
 
         var import = ImportState.Of(state);
         var last = import.LastPlace(counters);

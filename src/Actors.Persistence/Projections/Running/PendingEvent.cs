@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using Actors.Hosting.NamedTypes;
 using Actors.Hosting.Projections;
@@ -35,23 +36,11 @@ internal sealed class PendingEvent(StoredEvent stored, ReadOnlyMemory<byte> cont
     public bool IsReadable => _envelopes is not null;
 
     /// <summary>The declared name of its type; null when another serializer has written it, or its header is damaged.</summary>
-    public string? TypeName
-    {
-        get
-        {
-            try
-            {
-                var reader = new ByteReader(content);
-                PayloadCodec.ReadEventHeader(ref reader);
-                var (serializer, manifest) = PayloadCodec.ReadPayloadHeader(ref reader);
-                return serializer == NamedTypeSerializer.Id ? manifest : null;
-            }
-            catch (MalformedException)
-            {
-                return null;
-            }
-        }
-    }
+    public string? TypeName => ReadHeader().TypeName;
+
+    /// <summary>A traced entity names its span as the writer of its events.</summary>
+    public ActivityContext? Trace =>
+        ActivityContext.TryParse(ReadHeader().Writer, traceState: null, isRemote: true, out var span) ? span : null;
 
     /// <summary>Decodes the event while earlier ones are being committed.</summary>
     public void Prepare()
@@ -74,4 +63,19 @@ internal sealed class PendingEvent(StoredEvent stored, ReadOnlyMemory<byte> cont
     }
 
     public override string ToString() => $"event {stored.Number} of '{stored.Id}'";
+
+    private (string? Writer, string? TypeName) ReadHeader()
+    {
+        try
+        {
+            var reader = new ByteReader(content);
+            var writer = PayloadCodec.ReadEventHeader(ref reader).Writer;
+            var (serializer, manifest) = PayloadCodec.ReadPayloadHeader(ref reader);
+            return (writer, serializer == NamedTypeSerializer.Id ? manifest : null);
+        }
+        catch (MalformedException)
+        {
+            return default;
+        }
+    }
 }

@@ -141,7 +141,7 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
             var events = await NextBatchAsync(feed, plan, limit).ConfigureAwait(false);
             try
             {
-                var count = await parts.Target.CommitAsync(_fence, events, Stopping).ConfigureAwait(false);
+                var count = await ProjectionSpans.CommitAsync(parts, _fence, events, Stopping).ConfigureAwait(false);
                 (_fence, _offset, _error) = (_fence.Next, events[count - 1].OffsetText, "");
                 (limit, failures) = (Math.Min(2 * limit, parts.Settings.BatchSize), 0);
                 ProjectionMeter.Count(ProjectionMeter.Events, parts, count);

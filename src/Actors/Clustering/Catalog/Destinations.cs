@@ -18,10 +18,13 @@ internal static class Destinations
             return Destination.None($"{kind} '{name}' is deleted");
         if (key is not null && node.Replication.FindKeyspace(name) is Keyspace { Map: { } map } keyspace)
             return In(keyspace, map, Encoding.UTF8.GetBytes(key));
-        return key is null && (root ?? RootCopy.Empty).PresentOf(new GroupId(name)) is var group
-            && (node.SettingsOf(group) is not null || root?.Group(group) is not null)
-                ? node.Replication.IsShard(group) ? Destination.None($"'{name}' is a shard: send to its keyspace") : new(group, [])
-                : Destination.Unknown($"{node.Id} knows no {kind} '{name}'");
+        var group = (root ?? RootCopy.Empty).PresentOf(new GroupId(name));
+        var isKnown = key is null && (node.SettingsOf(group) is not null || root?.Group(group) is not null);
+        if (!isKnown)
+            return Destination.Unknown($"{node.Id} knows no {kind} '{name}'");
+        return node.Replication.IsShard(group)
+            ? Destination.None($"'{name}' is a shard: send to its keyspace")
+            : new Destination(group, envelope.Space);
     }
 
     /// <summary>Finds the group that has a row now, from a group that had it. Null after a deletion.</summary>

@@ -19,6 +19,9 @@ internal interface IBacklogRows
     /// <summary>True when the state needs a <see cref="BacklogSweep"/>.</summary>
     bool MayLackMarks => false;
 
+    /// <summary>False below the level that has given the state machine its backlog. Older replicas refuse each step.</summary>
+    bool IsInUse(IStateReader state) => true;
+
     /// <summary>True when the entry of this command must carry a wall time. It must not throw.</summary>
     bool NeedsWallTime(ReadOnlySpan<byte> command);
 
@@ -79,7 +82,11 @@ internal readonly record struct BacklogMark(BacklogList List, long Time);
 /// <param name="Target">The name of a keyspace or group.</param>
 /// <param name="ShardKey">Null for a group.</param>
 /// <param name="Content">The content of its <see cref="StepKind.Deliver"/> or <see cref="StepKind.Forget"/>.</param>
-internal sealed record Envelope(string Target, string? ShardKey, byte[] Content);
+internal sealed record Envelope(string Target, string? ShardKey, byte[] Content)
+{
+    /// <summary>For a group with many recipients: see <see cref="Destination.Space"/>.</summary>
+    public byte[] Space { get; init; } = [];
+}
 
 /// <summary>The group that takes a message, or the reason why none does.</summary>
 /// <param name="Space">The part of that group's state that belongs to the shard key.</param>

@@ -107,7 +107,7 @@ internal sealed class BacklogOperations(
 
     private StepResult Take(BacklogStep step)
     {
-        if (space.Backlog?.Rows is not { } rows)
+        if (space.Backlog?.Rows is not { } rows || !rows.IsInUse(space))
             return new StepResult(Outcome.Failed, "the target is no typed state machine");
         context.ContinueFrom(context.Index + 1);
         StepResult result;

@@ -667,6 +667,8 @@ internal sealed class Applier
 
         internal override long WaitingMessages => applier.Backlog!.CountOf(BacklogList.Messages);
 
+        internal override long TokenRetentionMs => applier.Limits.TokenRetentionMs;
+
         internal override StoredTrace Trace { get; set; }
 
         internal override BacklogIndex? Backlog => applier.Backlog;

@@ -18,6 +18,8 @@ internal sealed class TypedRows(
     Action<ReturnedMessage>? onReturned,
     bool emits) : IBacklogRows
 {
+    public const string Recalled = "an operator has returned the message";
+
     private readonly EffectOutbox _effects = new(call);
 
     public bool MayHaveEffects => true;
@@ -161,7 +163,7 @@ internal sealed class TypedRows(
     }
 
     private static string ReasonOf(BacklogStep step) =>
-        step.Kind is StepKind.Recall ? "an operator has returned the message" : Encoding.UTF8.GetString(step.Content.Span);
+        step.Kind is StepKind.Recall ? Recalled : Encoding.UTF8.GetString(step.Content.Span);
 
     private static void Move(byte[] key, WaitingRow row, BacklogList list, ApplyContext context, string trouble = "") =>
         context.State.Put(key, (row with { List = list, Trouble = trouble }).Encode());

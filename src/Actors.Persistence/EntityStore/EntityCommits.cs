@@ -1,0 +1,120 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
+using System.Text;
+using Actors.Replication;
+using Actors.Replication.Backlog;
+using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
+using Actors.Typed;
+using Actors.Typed.Messaging;
+using Actors.Wire;
+
+namespace Actors.Persistence.EntityStore;
+
+/// <summary>Applies the commits of one command. Each has its own result.</summary>
+internal sealed class EntityCommits(ApplyContext context)
+{
+    private static readonly long LastTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+
+    private readonly EventWrites _events = new(context);
+    private readonly Receipts _receipts = new(context.State);
+
+    public void Apply(ref ByteReader reader, ByteWriter answer)
+    {
+        while (reader.Remaining > 0)
+        {
+            var commit = EntityCommit.Decode(reader.Block());
+            var space = EntitySpace.Of(context, commit.PersistenceId.Span);
+            var record = IdRecord.Of(context.State, space.Id);
+            var result = Check(commit, space, record);
+            if (result is CommitResult.Stored)
+                Store(commit, space, record);
+            else
+                DropParts(commit);
+            answer.Byte((byte)result);
+            answer.Int64(context.Index);
+        }
+
+        _events.End();
+        _receipts.Expire(context);
+    }
+
+    private static CommitResult Check(EntityCommit commit, EntitySpace space, IdRecord? record)
+    {
+        if (EntityHead.In(space).Version != commit.Head.Version || (record?.Highest ?? 0) != commit.Highest)
+            return CommitResult.Fenced;
+
+        // The handler of a parcel may always send, so two full outboxes never wait for each other.
+        if (commit.Handled == 0)
+            return commit.Messages.Exists(message => EntityOutbox.IsFull(space, message)) ? CommitResult.OutboxFull : CommitResult.Stored;
+        var isWaiting = WaitingRow.In(space, Inbox.KeyOf(commit.Handled)) is { List: BacklogList.Messages };
+        return isWaiting ? CommitResult.Stored : CommitResult.Fenced;
+    }
+
+    private static void Settle(EntitySpace space, long number, string? refusal)
+    {
+        var parcel = new Inbox(space).Remove(Inbox.KeyOf(number));
+        if (refusal is null)
+            return;
+        if (parcel.Kind is ParcelKind.Message)
+        {
+            EntityOutbox.Send(space, parcel.Returned(refusal));
+            return;
+        }
+
+        var name = parcel.Kind is ParcelKind.Timer ? parcel.Text : $"refused parcel {number}";
+        space.Put(RowKeys.Timer(name), new WaitingRow(BacklogList.Parked, space.WallTime, parcel.Encode()) { Trouble = refusal }.Encode());
+    }
+
+    private static void Change(EntitySpace space, TimerChange timer)
+    {
+        new Inbox(space).RemoveTimer(timer.Name);
+        if (timer.Payload.IsEmpty)
+        {
+            space.Delete(RowKeys.Timer(timer.Name));
+            return;
+        }
+
+        var due = Math.Clamp(Math.Max(timer.Time, space.WallTime + timer.Delay), space.WallTime, LastTime);
+        var parcel = new Parcel(ParcelKind.Timer, timer.Payload) { Text = timer.Name };
+        space.Put(RowKeys.Timer(timer.Name), new WaitingRow(BacklogList.Timers, due, parcel.Encode()) { Trace = space.Trace }.Encode());
+    }
+
+    private static void StoreBacklog(EntityCommit commit, EntitySpace space)
+    {
+        space.RegisterId();
+        commit.Messages.ForEach(message => EntityOutbox.Send(space, message));
+        commit.Timers.ForEach(timer => Change(space, timer));
+        if (commit.Effects.Count == 0)
+            return;
+        var call = new MachineCall(JsonCodec.Default);
+        call.Begin(space, space);
+        var outbox = new EffectOutbox(call);
+        commit.Effects.ForEach(effect => outbox.Add(effect.Payload.ToArray(), effect.Key));
+        DueList.ReviewEffects(space);
+    }
+
+    private void Store(EntityCommit commit, EntitySpace space, IdRecord? record)
+    {
+        space.Trace = commit.Trace;
+        commit.Head.Advance(space);
+        var events = new ByteReader(commit.Events);
+        if (events.Remaining > 0)
+            _events.Append(space.Id, record, commit.FirstEvent, ref events);
+        if (commit.Request is { } request)
+            _receipts.Add(space, request, commit.Answer.ToArray());
+        if (commit.Handled > 0)
+            Settle(space, commit.Handled, commit.Refusal);
+        if (commit.BacklogItems > 0)
+            StoreBacklog(commit, space);
+        commit.Snapshot?.SaveTo(space);
+    }
+
+    private void DropParts(EntityCommit commit)
+    {
+        var events = new ByteReader(commit.Events);
+        if (events.Remaining > 0)
+            _events.DropParts(ref events);
+        Uploads.Drop(context.State, commit.Snapshot?.Content.Upload ?? 0);
+    }
+}

@@ -1,0 +1,171 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
+using System.Text;
+using Actors.Replication;
+using Actors.Replication.Backlog;
+using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
+using Actors.Typed;
+using Actors.Typed.Messaging;
+using Actors.Wire;
+
+namespace Actors.Persistence.EntityStore;
+
+/// <summary>What an entity reads before its events.</summary>
+/// <param name="Deleted">Events up to this number are deleted.</param>
+/// <param name="OrdinarySnapshot">The highest number of an ordinary actor's snapshot; -1 for none.</param>
+/// <param name="Skipped">The number of events that an operator has skipped.</param>
+internal sealed record EntityStart(EntityHead Head, long Highest, long Deleted, long OrdinarySnapshot, long Skipped)
+{
+    public bool HasInbox { get; init; }
+
+    public EntitySnapshot? Snapshot { get; init; }
+}
+
+/// <param name="Version">The entity's version at the look-up.</param>
+/// <param name="Answer">Empty without a receipt.</param>
+internal readonly record struct ReceiptLookup(long Version, bool MayBeForgotten, ReadOnlyMemory<byte> Answer);
+
+internal sealed record InboxItem(long Number, WaitingRow Row)
+{
+    public Parcel Parcel { get; } = Parcel.Decode(Row.Command);
+}
+
+/// <param name="Cursor">The next page begins after it.</param>
+internal readonly record struct DueEntity(string Id, byte[] Cursor);
+
+internal readonly record struct Page<T>(List<T> Items, bool HasMore);
+
+/// <summary>Reads and writes the rows of entities in one group. A leader of an earlier version has none, and is read as such.</summary>
+internal sealed class EntityJournal(JournalClient journal)
+{
+    private readonly WriteBatches _batches = new(journal.SubmitAsync, journal.Time);
+    private volatile bool _hasLevel;
+
+    public JournalClient Events => journal;
+
+    /// <exception cref="OperationFailedException">The group is below the level, or does not answer.</exception>
+    public async ValueTask RequireLevelAsync()
+    {
+        _hasLevel = _hasLevel || (await journal.LayoutAsync().ConfigureAwait(false)).Level >= JournalMachine.EighthLevel;
+        if (!_hasLevel)
+        {
+            throw new OperationFailedException(
+                Outcome.Unavailable, $"an Entity needs level 8 of group '{journal.Group.Id}': start all nodes with 0.4.0 or later");
+        }
+    }
+
+    /// <exception cref="OperationFailedException">Nothing was stored, or with the outcome Unknown, perhaps all.</exception>
+    public async Task<(CommitResult Result, long Version)> CommitAsync(string id, EntityCommit commit)
+    {
+        const int LengthAt = 1;
+        var command = new ByteWriter(256 + commit.Events.Length + commit.Answer.Length);
+        command.Byte((byte)JournalRequest.CommitEntities);
+        command.Int32(0);
+        commit.Write(command);
+        command.SetInt32(LengthAt, command.Length - LengthAt - sizeof(int));
+        _batches.SyncsSlowly = journal.SyncsSlowly;
+        var answer = new ByteReader(await _batches.SubmitAsync(id, command).ConfigureAwait(false));
+        return ((CommitResult)answer.Byte(), answer.Int64());
+    }
+
+    public async Task<EntityStart> ReadStartAsync(string id)
+    {
+        var bytes = await AskAsync(Begin(EntityQuery.Start, id)).ConfigureAwait(false);
+        if (bytes.IsEmpty)
+            return await ReadOrdinaryStartAsync(id).ConfigureAwait(false);
+        var answer = new ByteReader(bytes);
+        return new EntityStart(EntityHead.Read(ref answer), answer.Int64(), answer.Int64(), answer.Int64(), answer.Int64())
+        {
+            HasInbox = answer.Bool(),
+            Snapshot = answer.Block() is { IsEmpty: false } snapshot ? EntitySnapshot.Decode(snapshot) : null,
+        };
+    }
+
+    public async Task<ReceiptLookup> FindReceiptAsync(string id, RequestId request)
+    {
+        for (var receipt = new ByteWriter(); ;)
+        {
+            var query = Begin(EntityQuery.Receipt, id);
+            query.Block(request.Encode());
+            query.Int32(receipt.Length);
+            var answer = new ByteReader(await AskAsync(query).ConfigureAwait(false));
+            if (answer.Remaining == 0)
+                return default;
+            var lookup = new ReceiptLookup(answer.Int64(), answer.Bool(), Answer: default);
+            var length = answer.Int32();
+            receipt.Raw(answer.Block().Span);
+            if (receipt.Length >= length)
+                return lookup with { Answer = receipt.Memory[..length] };
+        }
+    }
+
+    public async Task<(long Version, Page<InboxItem> Page)> ReadInboxAsync(string id, long after)
+    {
+        var query = Begin(EntityQuery.Inbox, id);
+        query.Int64(after);
+        var answer = new ByteReader(await journal.QueryAsync(query).ConfigureAwait(false));
+        return (answer.Int64(), ReadPage(ref answer, (key, row) => new InboxItem(JournalKeys.NumberOf(key), WaitingRow.Decode(row))));
+    }
+
+    /// <param name="list">See <see cref="DueList.PrefixOf"/>.</param>
+    public async Task<Page<DueEntity>> ReadDueAsync(byte[] list, byte[] after)
+    {
+        var query = Begin(EntityQuery.Due, list);
+        query.Block(after);
+        var answer = new ByteReader(await AskAsync(query).ConfigureAwait(false));
+        return ReadPage(ref answer, (key, id) => new DueEntity(Encoding.UTF8.GetString(id), key[list.Length..]));
+    }
+
+    /// <summary>Null when no handler may claim an effect of the entity now.</summary>
+    public async Task<EffectOffer?> FindEffectAsync(string id)
+    {
+        var answer = new ByteReader(await AskAsync(Begin(EntityQuery.Effect, id)).ConfigureAwait(false));
+        if (answer.Remaining == 0)
+            return null;
+        var note = EffectNote.Decode(answer.Block().ToArray());
+        return new EffectOffer(answer.Int64(), note.Id, answer.Int32(), answer.Block().ToArray()) { Key = note.Key, Trace = note.Trace };
+    }
+
+    /// <summary>True while a message, a timer or an effect of the id waits.</summary>
+    public async Task<bool> HasBacklogAsync(string id) =>
+        (await AskAsync(Begin(EntityQuery.HasBacklog, id)).ConfigureAwait(false)).Span is [1];
+
+    private static ByteWriter Begin(EntityQuery kind, string id) => Begin(kind, Encoding.UTF8.GetBytes(id));
+
+    private static ByteWriter Begin(EntityQuery kind, byte[] subject)
+    {
+        var query = JournalClient.Begin(JournalRequest.ReadEntity);
+        query.Byte((byte)kind);
+        query.Block(subject);
+        return query;
+    }
+
+    private static Page<T> ReadPage<T>(ref ByteReader answer, Func<byte[], byte[], T> read)
+    {
+        var page = new Page<T>([], HasMore: answer.Remaining > 0 && answer.Bool());
+        while (answer.Remaining > 0)
+            page.Items.Add(read(answer.Block().ToArray(), answer.Block().ToArray()));
+        return page;
+    }
+
+    private async Task<EntityStart> ReadOrdinaryStartAsync(string id)
+    {
+        var snapshot = await journal.LoadSnapshotAsync(id, JournalMachine.AnySnapshot).ConfigureAwait(false);
+        var first = (await journal.ReadAsync(id, from: 1, to: 0).ConfigureAwait(false)).Next;
+        var highest = await journal.HighestAsync(id).ConfigureAwait(false);
+        return new EntityStart(EntityHead.None, highest, Deleted: first - 1, snapshot?.Number ?? -1, Skipped: 0);
+    }
+
+    private async Task<ReadOnlyMemory<byte>> AskAsync(ByteWriter query)
+    {
+        try
+        {
+            return await journal.QueryAsync(query).ConfigureAwait(false);
+        }
+        catch (OperationFailedException e) when (JournalMachine.UnknownQuery.Matches(e.Message))
+        {
+            return default;
+        }
+    }
+}

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Reflection;
+using Actors.Durable;
 using Actors.Hosting;
 using Actors.Persistence;
 using Actors.Persistence.Projections;
@@ -62,6 +63,9 @@ public sealed class ActorsBuilder
     /// <summary>The names of the entities, by their classes.</summary>
     internal Dictionary<Type, string> Entities { get; } = [];
 
+    /// <summary>The classes that derive from <see cref="Entity{TState}"/>, by their names.</summary>
+    internal Dictionary<string, HostedClass> Durable { get; } = [];
+
     /// <summary>The numbers of shards, by the names of the entities.</summary>
     internal Dictionary<string, int> Shards { get; } = [];
 
@@ -80,20 +84,27 @@ public sealed class ActorsBuilder
     /// <summary>Make the features that follow the node and its journal.</summary>
     internal List<Func<IServiceProvider, NodeFeature>> Features { get; } = [];
 
-    internal List<Func<EffectFeature>> EffectHandlers { get; } = [];
+    internal List<(Type Handler, string Name, EffectSettings? Settings)> EffectHandlers { get; } = [];
 
-    /// <summary>Spreads actors with <c>Cluster.Sharding</c>. The services then have <see cref="Entities{TEntity}"/>.</summary>
-    /// <typeparam name="TEntity">Its constructor gets the id as a <see cref="string"/>, and all else from a scope of its own.</typeparam>
+    /// <summary>Spreads entities with <c>Cluster.Sharding</c>. The services then have <see cref="Entities{TEntity}"/>.</summary>
+    /// <typeparam name="TEntity">
+    /// An <see cref="Entity{TState}"/> or any actor. Its constructor may take the id as a text, a <see cref="Guid"/> or an integer,
+    /// and gets all else from a scope of its own.
+    /// </typeparam>
     /// <param name="name">The name of the shard region.</param>
     /// <param name="options">Akka's options, such as <c>RememberEntities</c>.</param>
     /// <param name="shards">About ten for each node that the cluster will have. To change it, stop all nodes, or the new ones end.</param>
     /// <exception cref="ConfigurationException">The class or the name is added twice.</exception>
-    public ActorsBuilder AddEntity<TEntity>(string name, ShardOptions? options = null, int shards = 50) where TEntity : ActorBase
+    public ActorsBuilder AddEntity<TEntity>(string name, ShardOptions? options = null, int shards = 50) where TEntity : class
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentOutOfRangeException.ThrowIfLessThan(shards, 1);
         if (Entities.ContainsValue(name) || !Entities.TryAdd(typeof(TEntity), name))
             throw new ConfigurationException($"the entity '{name}' appears twice: give each entity its own class and its own name");
+        if (EntityClass.Find(typeof(TEntity)) is { } durable)
+            Durable[name] = new HostedClass(name, durable);
+        else if (!typeof(TEntity).IsAssignableTo(typeof(ActorBase)))
+            throw new ConfigurationException($"the entity '{name}': {typeof(TEntity).Name} must derive from Entity<TState> or an actor");
         Shards[name] = shards;
         Features.Add(services => new EntityFeature<TEntity>(services, name, options ?? new ShardOptions(), shards));
         return AddNamedTypes(typeof(TEntity).Assembly);
@@ -134,13 +145,14 @@ public sealed class ActorsBuilder
         return this;
     }
 
-    /// <summary>Lets a handler carry out the effects of a group, keyspace or projection. Client nodes leave it out.</summary>
+    /// <summary>Lets a handler carry out the effects of an entity, group, keyspace or projection.</summary>
+    /// <remarks>Client nodes run only those of entities.</remarks>
     /// <inheritdoc cref="EffectHosting.WithEffectHandler" path="/typeparam"/>
-    /// <param name="name">The name of the group, keyspace or projection.</param>
+    /// <param name="name">The name of the entity, group, keyspace or projection.</param>
     /// <param name="settings">Null for the defaults.</param>
     public ActorsBuilder AddEffectHandler<THandler>(string name, EffectSettings? settings = null) where THandler : class
     {
-        EffectHandlers.Add(() => new EffectFeature(typeof(THandler), name, settings));
+        EffectHandlers.Add((typeof(THandler), name, settings));
         return this;
     }
 

@@ -1,4 +1,5 @@
 using Actors.Calls;
+using Actors.Durable;
 using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.Persistence;
@@ -86,14 +87,21 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
     private void AddDeclarations()
     {
         var lacksCluster = _plan.Kind is not null && !HasCluster;
-        if (lacksCluster && declared.Entities.Values.FirstOrDefault() is { } entity)
-            _mistakes.Add($"actors.address is missing: the entity '{entity}' needs an Akka cluster, and so an address");
+        if (lacksCluster && declared.Entities.Values.FirstOrDefault() is { } first)
+            _mistakes.Add($"actors.address is missing: the entity '{first}' needs an Akka cluster, and so an address");
         AddDirectCalls();
+        foreach (var entity in declared.Durable.Values)
+            Add(() => new DurableFeature(entity));
         foreach (var make in declared.Features)
             Add(() => make(services));
         if (HasCluster && !IsTest)
             Add(() => new MemberFeature(declared.Shards, services.GetService<IHostApplicationLifetime>()));
-        if (_plan.Kind is not NodeKind.Client && !_isTool)
-            declared.EffectHandlers.ForEach(Add);
+        foreach (var (handler, name, settings) in _isTool ? [] : declared.EffectHandlers)
+        {
+            if (declared.Durable.TryGetValue(name, out var entity))
+                Add(() => new EntityEffects(handler, entity, settings));
+            else if (_plan.Kind is not NodeKind.Client)
+                Add(() => new EffectFeature(handler, name, settings));
+        }
     }
 }

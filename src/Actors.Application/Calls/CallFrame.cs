@@ -42,9 +42,6 @@ internal sealed class CallFrame
         IsOverload = 14,
         NodeUid = 15,
 
-        /// <summary>Reserved for the id by which a request counts once.</summary>
-        RequestId = 16,
-
         /// <summary>Reserved for a caller outside the Akka cluster.</summary>
         Client = 17,
     }

@@ -14,16 +14,24 @@ internal sealed class CallPayloads(ExtendedActorSystem system)
     private readonly long _maxBytes = (system.Settings.Config.GetByteSize(MessageCheck.FrameSize) ?? 0)
         - DetourBytes - (2 * system.Name.Length) - system.Provider.DefaultAddress.Host.Length;
 
+    public static (int Serializer, string Manifest, byte[] Payload) Serialize(ExtendedActorSystem system, object? message)
+    {
+        var serializer = system.Serialization.FindSerializerFor(message);
+        var payload = Serialization.WithTransport(system, (serializer, message), static state =>
+            StoredOnlyJson.AsMessage(state, static state => state.serializer.ToBinary(state.message)));
+        return (serializer.Identifier, Serialization.ManifestFor(serializer, message) ?? "", payload);
+    }
+
+    public static object? Deserialize(ActorSystem system, int serializer, string manifest, byte[] payload) => StoredOnlyJson.AsMessage(
+        (system.Serialization, serializer, manifest, payload),
+        static state => state.Serialization.Deserialize(state.payload, state.serializer, state.manifest));
+
     /// <summary>Returns the reason when the message cannot travel; usually null.</summary>
     public SerializationException? Write(CallFrame frame, object? message, Address to)
     {
         try
         {
-            var serializer = system.Serialization.FindSerializerFor(message);
-            frame.Serializer = serializer.Identifier;
-            frame.Manifest = Serialization.ManifestFor(serializer, message) ?? "";
-            frame.Payload = Serialization.WithTransport(system, (serializer, message), static state =>
-                StoredOnlyJson.AsMessage(state, static state => state.serializer.ToBinary(state.message)));
+            (frame.Serializer, frame.Manifest, frame.Payload) = Serialize(system, message);
             return frame.MaxLength + to.Host.Length > _maxBytes ? MessageCheck.TooLarge(message, frame.Payload.Length) : null;
         }
         catch (Exception e) when (e is not OutOfMemoryException)     // the application's serializers run here
@@ -37,8 +45,7 @@ internal sealed class CallPayloads(ExtendedActorSystem system)
     {
         try
         {
-            message = StoredOnlyJson.AsMessage((system.Serialization, frame), static state =>
-                state.Serialization.Deserialize(state.frame.Payload, state.frame.Serializer, state.frame.Manifest));
+            message = Deserialize(system, frame.Serializer, frame.Manifest, frame.Payload);
             return null;
         }
         catch (Exception e) when (e is not OutOfMemoryException)

@@ -1,3 +1,4 @@
+using Actors.Durable;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Akka.Actor;
@@ -17,8 +18,8 @@ internal sealed class DroppedCalls(ExtendedActorSystem system, CallPeers peers, 
 
     public static void Refuse(ShardingEnvelope request, IActorRef? sender, string why, bool isOverload = false)
     {
-        var reason = $"{request.Message.GetType().Name} has not reached the entity '{request.EntityId.ReplaceLineEndings(" ")}': {why}";
-        Refuse(sender, reason, isOverload);
+        var entity = EntityType.NameOf("the entity", request.EntityId);
+        Refuse(sender, $"{EntityRequest.NameOf(request.Message)} has not reached {entity}: {why}", isOverload);
     }
 
     /// <remarks>Akka's own ask does not know whether an entity has forwarded it, so its failure does not say "not applied".</remarks>

@@ -7,11 +7,13 @@ namespace Actors;
 
 /// <summary>A call of an entity. It checks the reply, and its failures name the entity.</summary>
 /// <param name="entity">The name of the entity's class.</param>
-internal sealed class EntityCall<TReply>(CallTable table, MessageCheck check, string entity) : OpenCall<TReply>(table)
+internal class EntityCall<TReply>(CallTable table, MessageCheck check, string entity) : OpenCall<TReply>(table)
 {
-    private ShardingEnvelope Envelope => (ShardingEnvelope)Request;
+    protected string ClassName => entity;
 
-    private string RequestName => Envelope.Message.GetType().Name;
+    protected ShardingEnvelope Envelope => (ShardingEnvelope)Request;
+
+    protected virtual string RequestName => Envelope.Message.GetType().Name;
 
     protected override Exception? FailureIn(object? reply)
     {

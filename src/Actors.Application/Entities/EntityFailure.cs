@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using Actors.Durable;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Akka.Actor;
@@ -28,7 +29,7 @@ internal sealed record EntityFailure(string Reason, bool IsTransient)
 
     /// <param name="entity">Such as <c>Cart 'ann'</c>.</param>
     public Status.Failure ReplyFor(string entity, object request) =>
-        new(new EntityFailedException($"{entity} could not answer {request.GetType().Name}: {Reason}", IsTransient));
+        new(new EntityFailedException($"{entity} could not answer {EntityRequest.NameOf(request)}: {Reason}", IsTransient));
 
     /// <summary>False for the usual faults of a serializer or an adapter. The failures of any plugin count as transient.</summary>
     private static bool IsOfJournal(Exception? cause) => cause switch

@@ -1,3 +1,4 @@
+using Actors.Durable;
 using Actors.Persistence;
 using Akka.Actor;
 using Akka.Actor.Internal;
@@ -7,15 +8,14 @@ namespace Actors;
 
 /// <summary>Creates one entity, again after each restart. Each instance has a scope of the services, which ends with it.</summary>
 internal sealed class EntityProducer<TEntity>(IServiceProvider services, EntityType type, string id) : IIndirectActorProducer
-    where TEntity : ActorBase
+    where TEntity : class
 {
-    private static readonly bool TakesId = typeof(TEntity).GetConstructors()
-        .SelectMany(constructor => constructor.GetParameters()).Any(parameter => parameter.ParameterType == typeof(string));
+    private static readonly Type? IdType = IdTypes.Of(typeof(TEntity));
 
     private AsyncServiceScope? _scope;
     private EntityQueue? _queue;
 
-    public Type ActorType => typeof(TEntity);
+    public Type ActorType => typeof(TEntity).IsSubclassOf(typeof(ActorBase)) ? typeof(TEntity) : typeof(EntityActor);
 
     public ActorBase Produce()
     {
@@ -24,7 +24,9 @@ internal sealed class EntityProducer<TEntity>(IServiceProvider services, EntityT
         _scope = services.CreateAsyncScope();
         try
         {
-            _queue.Actor = ActivatorUtilities.CreateInstance<TEntity>(_scope.Value.ServiceProvider, TakesId ? [id] : []);
+            object[] arguments = IdType is null ? [] : [IdTypes.Parse(typeof(TEntity).Name, IdType, id)];
+            object entity = ActivatorUtilities.CreateInstance<TEntity>(_scope.Value.ServiceProvider, arguments);
+            _queue.Actor = entity as ActorBase ?? Host((DurableEntity)entity, _queue);
             return _queue.Actor;
         }
         catch
@@ -35,6 +37,13 @@ internal sealed class EntityProducer<TEntity>(IServiceProvider services, EntityT
     }
 
     public void Release(ActorBase actor) => EndScope();
+
+    private EntityActor Host(DurableEntity entity, EntityQueue queue)
+    {
+        var host = EntityHost.Of(InternalCurrentActorCellKeeper.Current!.System);
+        entity.SetId(id);
+        return new EntityActor(new StoredEntity(host, host.ClassOf(typeof(TEntity)), entity, id), queue);
+    }
 
     private EntityQueue WrapMailbox(ActorCell cell)
     {

@@ -1,3 +1,4 @@
+using Actors.Durable;
 using Actors.Persistence;
 using Akka.Actor;
 using Akka.Dispatch;
@@ -26,6 +27,8 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
 
     public PortableReplies Replies => type.Replies;
 
+    public bool IsStopping => _stop is not null;
+
     public IMessageQueue Inner => inner;
 
     public bool HasMessages => inner.HasMessages || Failures.IsDue;
@@ -47,6 +50,12 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
             Failures.ReportDue();
         while (inner.TryDequeue(out envelope))
         {
+            if (envelope.Message is EntityMessage && Actor is not EntityActor)
+            {
+                envelope.Sender.Tell(EntityAnswer.Of(AnswerKind.NotAnEntity), ActorRefs.NoSender);
+                continue;
+            }
+
             if (envelope.Message is not StopEntity stop)
             {
                 envelope = WithAskSender(envelope);

@@ -15,5 +15,7 @@ internal sealed class EntityType(ExtendedActorSystem system, string className)
 
     public TimeSpan HandOffTime { get; } = system.Settings.Config.GetTimeSpan("akka.cluster.sharding.handoff-timeout");
 
-    public string NameOf(string id) => $"{className} '{id.ReplaceLineEndings(" ")}'";
+    public static string NameOf(string className, string id) => $"{className} '{id.ReplaceLineEndings(" ")}'";
+
+    public string NameOf(string id) => NameOf(className, id);
 }

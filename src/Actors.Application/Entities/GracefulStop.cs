@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Reflection;
+using Actors.Durable;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
@@ -42,7 +43,7 @@ internal sealed class GracefulStop(TimeSpan stallLimit)
     {
         var stashed = (actor as IActorStash)?.Stash?.Count ?? 0;
         if (actor is not Eventsourced)
-            return stashed;
+            return actor is EntityActor { IsBusy: true } ? stashed + 1 : stashed;
         var held = (HeldCommands?.GetValue(actor) as IStash)?.Count ?? 0;
         var writes = (OpenWrites?.GetValue(actor) as ICollection)?.Count ?? 0;
         return stashed + held + writes;

@@ -85,7 +85,7 @@ internal sealed class MessageCheck(ActorSystem system)
             yield return $"the reply of {request}, {KeyedGroup.TextOf(reply)}, has no declared name: answer with a record with a [Name]";
     }
 
-    private bool IsUnnamed(Type type) =>
+    public bool IsUnnamed(Type type) =>
         type is { IsAbstract: false, ContainsGenericParameters: false } && type != typeof(object)
         && system.Serialization.FindSerializerForType(type) is StoredOnlyJson;
 }

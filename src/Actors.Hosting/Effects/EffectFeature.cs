@@ -14,7 +14,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Actors.Hosting;
 
 /// <summary>Lets a handler carry out the effects of a group, keyspace or projection.</summary>
-internal sealed class EffectFeature : NodeFeature
+internal class EffectFeature : NodeFeature
 {
     /// <summary>The threads beyond one for each call. A call may need several, or keep its thread after its time is over.</summary>
     private const int ExtraThreads = 256;
@@ -24,53 +24,61 @@ internal sealed class EffectFeature : NodeFeature
 
     private static readonly TimeSpan ThreadIdleTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly Type _handler;
     private readonly string _name;
 
     public EffectFeature(Type handler, string name, EffectSettings? settings)
     {
         ArgumentNullException.ThrowIfNull(name);
-        settings ??= new EffectSettings();
-        if (settings.Flaw is { } flaw)
-            throw Wrong(name, flaw);
-        _handler = handler;
         _name = name;
-        Steps = [StartStep.In(NodeStage.Application, system => Start(system, handler, name, settings))];
+        Handler = handler;
+        Settings = settings ?? new EffectSettings();
+        if (Settings.Flaw is { } flaw)
+            throw Wrong(flaw);
     }
 
-    public override IEnumerable<StartStep> Steps { get; }
+    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Application, Start)];
+
+    protected Type Handler { get; }
+
+    protected EffectSettings Settings { get; }
 
     public override void RequireServices(IServiceProvider services, Config hocon)
     {
-        var isRegistered = services.GetService<IServiceProviderIsService>()?.IsService(_handler) is true;
-        if (!isRegistered && ConstructorCheck.Lack(_handler, services) is { } lack)
-            throw Wrong(_name, lack);
+        var isRegistered = services.GetService<IServiceProviderIsService>()?.IsService(Handler) is true;
+        if (!isRegistered && ConstructorCheck.Lack(Handler, services) is { } lack)
+            throw Wrong(lack);
     }
 
-    private static ConfigurationException Wrong(string name, string flaw) => new($"the effect handler for '{name}': {flaw}");
+    protected ConfigurationException Wrong(string flaw) => new($"the effect handler for '{_name}': {flaw}");
 
-    private void Start(ActorSystem system, Type handler, string name, EffectSettings settings)
+    protected virtual (Type Effect, Type Command, IValueCodec Codec) ContractOf(ActorSystem system)
     {
         if (IHostedNode.Of(system).Node is not DiskNode node)
-            throw Wrong(name, "a client node holds no effects: add the handler to the nodes with a disk");
-        var machine = MachineOf(system, node, name) ?? throw Wrong(name, "there is no such group or keyspace: check the name");
-        if (machine is not IEmitsEffects { Contract: ({ } effect, var command, var codec) })
-            throw Wrong(name, $"{machine.GetType().Name} emits no effects: give its base class the type of the effects as a third one");
+            throw Wrong("a client node holds no effects: add the handler to the nodes with a disk");
+        var machine = MachineOf(system, node, _name) ?? throw Wrong("there is no such group or keyspace: check the name");
+        return machine is IEmitsEffects { Contract: ({ } effect, var command, var codec) }
+            ? (effect, command, codec)
+            : throw Wrong($"{machine.GetType().Name} emits no effects: give its base class the type of the effects as a third one");
+    }
+
+    /// <summary>Null when the name has a handler already.</summary>
+    protected virtual EffectWorker? StartWorker(ActorSystem system, Func<EffectOffer, CancellationToken, Task<byte[]>> handle) =>
+        ((DiskNode)IHostedNode.Of(system).Node).AddEffectHandler(_name, Settings, handle, Logging.GetLogger(system, Handler));
+
+    private void Start(ActorSystem system)
+    {
+        var (effect, command, codec) = ContractOf(system);
         var types = (Type[])[typeof(IEffectHandler<,>).MakeGenericType(effect, command), typeof(IEffectHandler<>).MakeGenericType(effect)];
-        if (!Array.Exists(types, handler.IsAssignableTo))
-        {
-            var wanted = $"IEffectHandler<{effect.Name}> or IEffectHandler<{effect.Name}, {command.Name}>";
-            throw Wrong(name, $"{handler.Name} must implement {wanted}");
-        }
+        if (!Array.Exists(types, Handler.IsAssignableTo))
+            throw Wrong($"{Handler.Name} must implement IEffectHandler<{effect.Name}> or IEffectHandler<{effect.Name}, {command.Name}>");
 
         var services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
         var scopes = services.GetRequiredService<IServiceScopeFactory>();
         RequireServices(services, system.Settings.Config);      // WithEffectHandler has no planner
-        var threads = new HandlerScheduler(int.CreateSaturating((long)settings.MaxConcurrency + ExtraThreads), ThreadIdleTimeout);
-        var calls = (ICalls)Activator.CreateInstance(typeof(Calls<,>).MakeGenericType(effect, command), handler, scopes, codec, threads)!;
-        var worker = node.AddEffectHandler(name, settings, calls.HandleAsync, Logging.GetLogger(system, handler))
-            ?? throw Wrong(name, "it appears twice: keep one");
-        NodeLifecycle.Of(system).OnStop(NodeStage.Active, $"effects-{name}", () => worker.StopAsync(DrainLimit));
+        var threads = new HandlerScheduler(int.CreateSaturating((long)Settings.MaxConcurrency + ExtraThreads), ThreadIdleTimeout);
+        var calls = (ICalls)Activator.CreateInstance(typeof(Calls<,>).MakeGenericType(effect, command), Handler, scopes, codec, threads)!;
+        var worker = StartWorker(system, calls.HandleAsync) ?? throw Wrong("it appears twice: keep one");
+        NodeLifecycle.Of(system).OnStop(NodeStage.Active, $"effects-{_name}", () => worker.StopAsync(DrainLimit));
     }
 
     private static object? MachineOf(ActorSystem system, ClusterNode node, string name)

@@ -1,0 +1,90 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Durable;
+using Actors.Hosting;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Typed;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+
+namespace Actors;
+
+/// <summary>The part of an <see cref="Entity{TState}"/> that does not depend on its state. Derive from that class.</summary>
+public abstract class DurableEntity
+{
+    private string? _id;
+
+    private protected DurableEntity()
+    {
+    }
+
+    internal abstract object Value { get; set; }
+
+    internal int StateVersion => Version;
+
+    /// <summary>The id of this entity. A constructor that needs it takes it as a parameter.</summary>
+    protected string Id => _id ?? throw new InvalidOperationException($"a constructor cannot use {nameof(Id)}: give it a parameter");
+
+    /// <summary>Raise it when <c>Apply</c> gives old events a new meaning. The entity then replays them in place of its snapshot.</summary>
+    protected virtual int Version => 1;
+
+    /// <summary>The time of the request. In the handler of a timer, it is never before the timer's time.</summary>
+    protected DateTimeOffset WallTime => Turn.WallTime;
+
+    private protected EntityTurn Turn => EntityTurn.Of(this);
+
+    internal void SetId(string id) => _id = id;
+
+    internal abstract void Reset();
+
+    internal abstract void Replay(object change);
+
+    internal abstract void Convert(object? snapshot, int version);
+
+    internal void Return(ReturnedMessage message) => OnReturned(message);
+
+    /// <summary>Applies an event to the state now, and stores it with the request. Akka's <c>Tagged</c> gives it tags.</summary>
+    protected void Record(object change) => Turn.Record(change);
+
+    /// <summary>Sends a message to another entity, exactly once. Messages to the same entity keep their order.</summary>
+    /// <exception cref="InvalidOperationException">That entity has no handler for the message, or was not added.</exception>
+    protected void Send<TEntity>(string id, object message) where TEntity : DurableEntity => Turn.Send(typeof(TEntity), id, message);
+
+    /// <inheritdoc cref="Send{TEntity}(string, object)"/>
+    protected void Send<TEntity>(Guid id, object message) where TEntity : DurableEntity => Send<TEntity>(IdTypes.TextOf(id), message);
+
+    /// <inheritdoc cref="Send{TEntity}(string, object)"/>
+    protected void Send<TEntity>(long id, object message) where TEntity : DurableEntity => Send<TEntity>(IdTypes.TextOf(id), message);
+
+    /// <summary>Gives this entity a message after a delay, exactly once. It replaces the timer with the same name.</summary>
+    /// <remarks><see cref="Timeout.InfiniteTimeSpan"/> cancels the timer.</remarks>
+    protected void Schedule(string name, TimeSpan delay, object message)
+    {
+        if (delay == Timeout.InfiniteTimeSpan)
+            Cancel(name);
+        else
+            Turn.Schedule(new ScheduledTimer(name, WallTime + delay, message), delay);
+    }
+
+    /// <summary>Gives this entity a message at a time, exactly once. It replaces the timer with the same name.</summary>
+    protected void Schedule(string name, DateTimeOffset time, object message) =>
+        Turn.Schedule(new ScheduledTimer(name, time, message), delay: TimeSpan.Zero);
+
+    /// <summary>Removes a timer, also one that is due and has not been handled.</summary>
+    protected void Cancel(string name) => Turn.Cancel(name);
+
+    /// <summary>Called as a handler when the target has refused a message. Undo the sender's part here.</summary>
+    /// <exception cref="CommandRejectedException">Parks the return for an operator. That is the default.</exception>
+    protected virtual void OnReturned(ReturnedMessage message) =>
+        throw new CommandRejectedException($"{GetType().Name} does not override {nameof(OnReturned)}, and has got: {message?.Reason}");
+}

@@ -1,0 +1,85 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Durable;
+using Actors.Hosting;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Typed;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+
+namespace Actors;
+
+/// <summary>A message from one entity to another.</summary>
+/// <param name="Entity">The class of the target.</param>
+/// <param name="Id">The id of the target.</param>
+/// <param name="Message">The message.</param>
+public sealed record SentMessage(Type Entity, string Id, object Message);
+
+/// <summary>A timer of an entity.</summary>
+public sealed record ScheduledTimer(string Name, DateTimeOffset Time, object Message);
+
+/// <summary>What one handler has done in an <see cref="EntityTest{TState}"/>.</summary>
+public sealed class EntityOutcome : ITurnOutput
+{
+    private readonly List<object> _events = [];
+    private readonly List<SentMessage> _messages = [];
+    private readonly List<ScheduledTimer> _timers = [];
+    private readonly List<string> _cancelled = [];
+    private readonly List<object> _effects = [];
+
+    internal EntityOutcome()
+    {
+    }
+
+    /// <summary>Null for a handler without a reply.</summary>
+    public object? Reply { get; internal set; }
+
+    /// <summary>The events of <c>Record</c>.</summary>
+    public IReadOnlyList<object> Events => _events;
+
+    /// <summary>The messages of <c>Send</c>.</summary>
+    public IReadOnlyList<SentMessage> Messages => _messages;
+
+    /// <summary>The timers that are set at the end.</summary>
+    public IReadOnlyList<ScheduledTimer> Timers => _timers;
+
+    /// <summary>The names of the timers that are cancelled at the end.</summary>
+    public IReadOnlyList<string> CancelledTimers => _cancelled;
+
+    /// <summary>The effects of <c>Emit</c>.</summary>
+    public IReadOnlyList<object> Effects => _effects;
+
+    void ITurnOutput.Record(object change) => _events.Add(EntityTurn.Untagged(change));
+
+    void ITurnOutput.Send(SentMessage message) => _messages.Add(message);
+
+    void ITurnOutput.Emit(object effect, string? key) => _effects.Add(effect);
+
+    void ITurnOutput.Schedule(ScheduledTimer timer, TimeSpan delay)
+    {
+        Forget(timer.Name);
+        _timers.Add(timer);
+    }
+
+    void ITurnOutput.Cancel(string name)
+    {
+        Forget(name);
+        _cancelled.Add(name);
+    }
+
+    private void Forget(string name)
+    {
+        _timers.RemoveAll(timer => timer.Name == name);
+        _cancelled.Remove(name);
+    }
+}

@@ -1,0 +1,107 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Hosting;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Typed;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+
+namespace Actors.Durable;
+
+/// <summary>Does the work of one entity of a <see cref="DueList"/>. It may fail, because the entity then stays in the list.</summary>
+internal delegate Task DueWork(EntityJournal journal, string id, CancellationToken stop);
+
+/// <summary>Follows one <see cref="DueList"/> of one journal group. While that is empty, it reads nothing.</summary>
+/// <remarks>Retries have their own pass, so that stuck entities never hide new work.</remarks>
+internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
+{
+    private const int MaxRunning = 256;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    /// <summary>A slower entity leaves its place to the next one.</summary>
+    private static readonly TimeSpan SlowWork = TimeSpan.FromMilliseconds(500);
+
+    private volatile byte[] _cursor = [];
+
+    public static string RoleOf(DueKind kind, string name) =>
+        $"actors-{(kind is DueKind.Inbox ? "entity" : "effects")}-{Uri.EscapeDataString(name)}";
+
+    /// <summary>Runs a feed for each group, while this is the oldest member with the role.</summary>
+    public static void Start(EntityHost host, DueKind kind, string name, DueWork work)
+    {
+        new OldestMember(host.System, RoleOf(kind, name), jobs => jobs.Start($"find the journal of {name}", async stop =>
+        {
+            var groups = await host.Journal.Settled.WaitAsync(stop).ConfigureAwait(false);
+            foreach (var journal in groups.Unchecked)
+                new DueFeed(journal.Entities, DueList.PrefixOf(kind, name), work).Start(jobs, name);
+        })).Subscribe();
+    }
+
+    private void Start(Jobs jobs, string name)
+    {
+        var news = new JournalNews(journal.Events, jobs, list);
+        var forNew = news.Listen(Topics.DueEntities, jobs.Stopping);
+        var forRetries = news.Listen(Topics.DueEntities, jobs.Stopping);
+        jobs.Repeat($"fetch the due work of {name}", Pause, stop => FollowAsync(forNew, stop));
+        jobs.Repeat($"retry the due work of {name}", Pause, stop => RetryAsync(forRetries, stop));
+    }
+
+    private async Task FollowAsync(JournalNews.Listener news, CancellationToken stop)
+    {
+        for (List<Task> running = []; !stop.IsCancellationRequested;)
+        {
+            var change = news.NextAsync();
+            var page = await journal.ReadDueAsync(list, _cursor).ConfigureAwait(false);
+            await StartAsync(page.Items, running, stop).ConfigureAwait(false);
+            if (page.Items is [.., var last])
+                _cursor = last.Cursor;
+            if (!page.HasMore)
+                await change.WaitAsync(stop).ConfigureAwait(false);
+        }
+    }
+
+    // A restore or a loss may put entries before the cursor. Both begin the watch again, which counts as a change.
+    private async Task RetryAsync(JournalNews.Listener news, CancellationToken stop)
+    {
+        var change = news.NextAsync();
+        var end = _cursor;
+        var page = await journal.ReadDueAsync(list, after: []).ConfigureAwait(false);
+        if (page.Items.Count == 0)
+            await change.WaitAsync(stop).ConfigureAwait(false);
+        for (List<Task> running = []; ; page = await journal.ReadDueAsync(list, page.Items[^1].Cursor).ConfigureAwait(false))
+        {
+            var tried = page.Items.FindAll(entity => entity.Cursor.AsSpan().SequenceCompareTo(end) <= 0);
+            await StartAsync(tried, running, stop).ConfigureAwait(false);
+            if (!page.HasMore || tried.Count < page.Items.Count)
+                return;
+        }
+    }
+
+    private async Task StartAsync(List<DueEntity> entities, List<Task> running, CancellationToken stop)
+    {
+        foreach (var entity in entities)
+        {
+            if (running.Count == MaxRunning)
+            {
+                await Task.WhenAny(running).ConfigureAwait(false);
+                running.RemoveAll(task => task.IsCompleted);
+            }
+
+            stop.ThrowIfCancellationRequested();
+            running.Add(QuietlyAsync(QuietlyAsync(work(journal, entity.Id, stop)).WaitAsync(SlowWork, stop)));
+        }
+
+        static async Task QuietlyAsync(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+}

@@ -1,0 +1,129 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Hosting;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Typed;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Akka.Configuration;
+using Akka.Event;
+
+namespace Actors.Durable;
+
+/// <summary>An ask of an <see cref="Entity{TState}"/>. It is repeated with one id. The README has the rules.</summary>
+/// <param name="plain">The request for a node that still runs an ordinary actor.</param>
+internal sealed class DurableCall<TReply>(CallTable table, MessageCheck check, string entity, MessageCodec codec, object plain)
+    : EntityCall<TReply>(table, check, entity)
+{
+    private readonly Lock _lock = new();
+    private int _attempts = 1;      // that may reach a handler
+    private bool _isDecided;
+
+    /// <summary>True for <c>AskRepeating</c>.</summary>
+    public required bool MayArriveTwice { get; init; }
+
+    // A new call has a new id.
+    protected override bool IsSafeToCallAgain => MayArriveTwice || Envelope.Message is EntityRequest { Id.IsToken: true };
+
+    protected override string RequestName => plain.GetType().Name;
+
+    private string Target => EntityType.NameOf(ClassName, Envelope.EntityId);
+
+    // Two requests may each hold one entity of a cycle.
+    protected override string UnansweredText(string reason) => Envelope.Message is EntityRequest { Callers: [.., var caller] }
+        ? $"{base.UnansweredText(reason)}; it may wait for its caller {caller} in a cycle of asks"
+        : base.UnansweredText(reason);
+
+    protected override object? NextAttempt()
+    {
+        lock (_lock)
+        {
+            if (_isDecided || !Repeats)
+                return null;
+            _attempts++;
+            return Envelope.Message is EntityRequest first
+                ? new ShardingEnvelope(Envelope.EntityId, first with { NeedsReceipt = true })
+                : Envelope;
+        }
+    }
+
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        switch (message)
+        {
+            case EntityAnswer { Kind: AnswerKind.NotAnEntity }:
+                OnOrdinaryActor();
+                break;
+            case EntityAnswer { Kind: AnswerKind.Retry } failure:
+                RepeatSoon(failure.Reason);
+                break;
+            case Status.Failure { Cause: EntityFailedException { IsTransient: true } stop } when Repeats:
+                RepeatSoon(stop.Message);
+                break;
+            case EntityAnswer answer:
+                OnAnswer(answer);
+                break;
+            default:
+                base.TellInternal(message, sender);
+                break;
+        }
+    }
+
+    private void OnAnswer(EntityAnswer answer)
+    {
+        bool isCertain;
+        lock (_lock)
+        {
+            isCertain = answer.HasReceipt || _attempts == 1;
+            if (_isDecided || (answer.IsDecision && !isCertain))
+                return;
+            _isDecided = true;
+        }
+
+        if (answer.Kind is AnswerKind.Replied)
+            base.TellInternal(Read(answer)!, ActorRefs.Nobody);
+        else
+            Fail((isCertain ? answer : answer with { Outcome = Outcome.Unknown }).FailureOf(Target, plain), isCertain);
+    }
+
+    private object? Read(EntityAnswer answer)
+    {
+        try
+        {
+            return codec.Read(answer.Payload);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return new Status.Failure(new SerializationException($"{Target} has run the request, but its reply is unreadable here", e));
+        }
+    }
+
+    private void OnOrdinaryActor()
+    {
+        if (Envelope.Message is EntityRequest { NeedsReceipt: true })
+        {
+            OnAnswer(EntityAnswer.Of(Outcome.Unavailable, "its node runs an ordinary actor, which takes no token: finish the roll-out"));
+            return;
+        }
+
+        lock (_lock)
+        {
+            _attempts--;
+            if (_attempts > 0)
+                return;
+            Repeats = MayArriveTwice;
+            Request = new ShardingEnvelope(Envelope.EntityId, plain);
+        }
+
+        Recipient.Tell(Request, this);
+    }
+}

@@ -1,0 +1,62 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Hosting;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Typed;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Hosting;
+
+namespace Actors.Durable;
+
+/// <summary>Checks a class that derives from <see cref="Entity{TState}"/>, and wakes its entities for their messages and timers.</summary>
+internal sealed class DurableFeature(HostedClass entity) : NodeFeature
+{
+    /// <summary>The answer only paces the feed.</summary>
+    private static readonly TimeSpan WakeTimeout = TimeSpan.FromSeconds(2);
+
+    // A handler may send to a class whose region starts later.
+    public override IEnumerable<StartStep> Steps =>
+        [StartStep.In(NodeStage.Persistence, Register), StartStep.In(NodeStage.Serving, StartFeed)];
+
+    public override void RequireServices(IServiceProvider services, Config hocon) => entity.Class.RequireValid();
+
+    public override void Configure(AkkaConfigurationBuilder akka) => NodeRole.Add(akka, DueFeed.RoleOf(DueKind.Inbox, entity.Name));
+
+    private void Register(ExtendedActorSystem system)
+    {
+        var plugin = system.Settings.Config.GetString(EntityHost.JournalSetting);
+        if (!new PluginSettings(system.Settings.Config).Ids.Contains(plugin))
+        {
+            throw new ConfigurationException($"the entity '{entity.Name}' needs receipts, messages and timers, which {plugin} lacks: "
+                + $"set {EntityHost.JournalSetting} = {JournalPlugins.Replicated.Journal}");
+        }
+
+        Type?[] types = [entity.Class.State.Type, entity.Class.EffectType, .. entity.Class.Messages];
+        if (types.OfType<Type>().Where(new MessageCheck(system).IsUnnamed).ToList() is [_, ..] unnamed)
+            throw new ConfigurationException($"the entity '{entity.Name}': {string.Join("; ", unnamed.Select(StoredOnlyJson.Unnamed))}");
+        EntityHost.Of(system).Add(entity);
+    }
+
+    private void StartFeed(ExtendedActorSystem system)
+    {
+        ActorRegistry.For(system).TryGet(entity.Class.Type, out var region);
+        var calls = CallTable.Of(system);
+        DueFeed.Start(EntityHost.Of(system), DueKind.Inbox, entity.Name, (_, id, stop) =>
+        {
+            var wake = new ShardingEnvelope(id, WakeEntity.Instance);
+            return new OpenCall<EntityAnswer>(calls) { Recipient = region, Request = wake, Repeats = false }.RunAsync(WakeTimeout, stop);
+        });
+    }
+}

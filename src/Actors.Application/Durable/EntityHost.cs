@@ -1,0 +1,112 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Hosting;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Persistence.Import;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Typed;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Persistence;
+using Akka.Persistence.Journal;
+
+namespace Actors.Durable;
+
+/// <summary>One class of entities under its name.</summary>
+/// <param name="Name">The name of the shard region.</param>
+internal sealed record HostedClass(string Name, EntityClass Class)
+{
+    public string Format { get; } = Class.PersistenceIdFormat ?? $"{Uri.EscapeDataString(Name)}|{PersistenceIdAttribute.Placeholder}";
+
+    public string PersistenceIdOf(string id) => Format.Replace(PersistenceIdAttribute.Placeholder, id, StringComparison.Ordinal);
+
+    public EntityAddress AddressOf(string id, JournalGroups groups)
+    {
+        var persistenceId = PersistenceIdOf(id);
+        return new EntityAddress(Name, id, persistenceId, groups.Names[groups.IndexOf(persistenceId)]);
+    }
+}
+
+/// <summary>What all instances of <see cref="Entity{TState}"/> in one actor system share.</summary>
+[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "It has no wait handle.")]
+internal sealed class EntityHost : IExtension
+{
+    public const string JournalSetting = "akka.persistence.journal.plugin";
+
+    private readonly ConcurrentDictionary<Type, HostedClass> _classes = [];
+    private readonly EventAdapters _adapters;
+
+    private EntityHost(ExtendedActorSystem system)
+    {
+        var config = system.Settings.Config;
+        var plugin = config.GetString(JournalSetting);
+        var persistence = Akka.Persistence.Persistence.Instance.Apply(system);
+        System = system;
+        Journal = PersistenceGroups.Of(system).DataOf(plugin);
+        Messages = new MessageCodec(system);
+        Stored = new PayloadCodec(system, new PluginSettings(config).SerializerOf(plugin, config.GetConfig(plugin)));
+        Events = new EventDecoder(system, plugin);
+        Recoveries = new SemaphoreSlim(system.Settings.Config.GetInt("akka.persistence.max-concurrent-recoveries"));
+        ChecksMutations = new MessageCheck(system).IsOnSingleNode;
+        Log = Logging.GetLogger(system, typeof(EntityRef));
+        _adapters = persistence.AdaptersFor(ImportFeature.OwnerOfAdapters(system, plugin));
+    }
+
+    public ExtendedActorSystem System { get; }
+
+    public PluginData Journal { get; }
+
+    public MessageCodec Messages { get; }
+
+    /// <summary>For events and snapshots.</summary>
+    public PayloadCodec Stored { get; }
+
+    public EventDecoder Events { get; }
+
+    public SemaphoreSlim Recoveries { get; }
+
+    public bool ChecksMutations { get; }
+
+    public ILoggingAdapter Log { get; }
+
+    /// <summary>The names of the entities that have an effect handler.</summary>
+    public HashSet<string> EffectOwners { get; } = [];
+
+    public static EntityHost Of(ActorSystem system) => system.WithExtension<EntityHost, Id>();
+
+    /// <exception cref="ConfigurationException">Another class has the same persistence ids.</exception>
+    public void Add(HostedClass entity)
+    {
+        if (_classes.Values.FirstOrDefault(other => other.Format == entity.Format) is { } twin)
+            throw new ConfigurationException($"'{twin.Name}' and '{entity.Name}' have the persistence id {twin.Format}: change one");
+        _classes[entity.Class.Type] = entity;
+    }
+
+    public HostedClass ClassOf(Type entity) =>
+        _classes.GetValueOrDefault(entity) ?? throw new InvalidOperationException($"this node lacks AddEntity<{entity.Name}>(name)");
+
+    /// <summary>The bytes and the tags of an event, after its adapter.</summary>
+    public (ReadOnlyMemory<byte> Content, IReadOnlyList<string> Tags) EncodeEvent(object change, string writer)
+    {
+        var adapter = _adapters.Get(change.GetType());
+        if (adapter is IdentityEventAdapter)
+            return Stored.Encode(new Persistent(change, writerGuid: writer));
+        lock (Journal.Adapting)
+            return Stored.Encode(new Persistent(adapter.ToJournal(change), manifest: adapter.Manifest(change), writerGuid: writer));
+    }
+
+    private sealed class Id : ExtensionIdProvider<EntityHost>
+    {
+        public override EntityHost CreateExtension(ExtendedActorSystem system) => new(system);
+    }
+}

@@ -1,0 +1,196 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.InteropServices;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Hosting;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Typed;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+
+namespace Actors.Durable;
+
+/// <summary>A message that only an <see cref="Entity{TState}"/> and its callers take.</summary>
+internal abstract record EntityMessage
+{
+    public abstract byte[] Encode();
+}
+
+/// <summary>Tells an entity to read its inbox.</summary>
+internal sealed record WakeEntity : EntityMessage, IDeadLetterSuppression
+{
+    public static readonly WakeEntity Instance = new();
+
+    public override byte[] Encode() => [];
+}
+
+/// <summary>One attempt of an ask.</summary>
+internal sealed record EntityRequest : EntityMessage
+{
+    private enum Field
+    {
+        Id = 1,
+        Payload = 2,
+        NeedsReceipt = 3,
+        TraceParent = 4,
+        Caller = 5,
+    }
+
+    public RequestId Id { get; set; }
+
+    /// <summary>See <see cref="MessageCodec"/>.</summary>
+    public ReadOnlyMemory<byte> Payload { get; set; }
+
+    /// <summary>True for a repetition, and with a token of the caller. Even a read or a refusal is stored then.</summary>
+    public bool NeedsReceipt { get; set; }
+
+    public string? TraceParent { get; set; }
+
+    /// <summary>See <see cref="CallOrigin.CallersOf"/>.</summary>
+    public List<string>? Callers { get; set; }
+
+    /// <summary>For the text of a failure.</summary>
+    public static string NameOf(object request) => request is EntityRequest ? "the request" : request.GetType().Name;
+
+    public static EntityRequest Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var request = new EntityRequest();
+        for (var field = new FieldReader(bytes); field.Next();)
+        {
+            switch ((Field)field.Number)
+            {
+                case Field.Id: request.Id = RequestId.Decode(field.Bytes()); break;
+                case Field.Payload: request.Payload = field.Bytes(); break;
+                case Field.NeedsReceipt: request.NeedsReceipt = field.Bool(); break;
+                case Field.TraceParent: request.TraceParent = field.Text(); break;
+                case Field.Caller: (request.Callers ??= []).Add(field.Text()); break;
+            }
+        }
+
+        return request;
+    }
+
+    public override byte[] Encode()
+    {
+        var bytes = new ByteWriter(48 + Payload.Length);
+        var fields = new FieldWriter(bytes);
+        fields.Bytes((int)Field.Id, Id.Encode());
+        fields.Bytes((int)Field.Payload, Payload.Span);
+        fields.Bool((int)Field.NeedsReceipt, NeedsReceipt);
+        if (TraceParent is not null)
+            fields.Text((int)Field.TraceParent, TraceParent);
+        foreach (var caller in CollectionsMarshal.AsSpan(Callers))
+            fields.Text((int)Field.Caller, caller);
+        return bytes.ToArray();
+    }
+}
+
+/// <summary>The numbers are on the wire and in receipts, so they stay.</summary>
+internal enum AnswerKind
+{
+    /// <summary>This and the next two are decisions of a handler.</summary>
+    Replied = 1,
+    Refused = 2,
+    Threw = 3,
+
+    /// <summary>The entity cannot start, or does not know the request.</summary>
+    Broken = 4,
+
+    /// <summary>See <see cref="EntityAnswer.Outcome"/>.</summary>
+    NotStored = 5,
+
+    /// <summary>The journal has not answered. A repetition finds out what it has stored.</summary>
+    Retry = 6,
+
+    /// <summary>The node runs an ordinary actor under this name, which has not got the request.</summary>
+    NotAnEntity = 7,
+}
+
+/// <summary>The answer to an <see cref="EntityRequest"/>. A receipt has the same form.</summary>
+internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
+{
+    private enum Field
+    {
+        Kind = 1,
+        Payload = 2,
+        Reason = 3,
+        Outcome = 4,
+        HasReceipt = 5,
+        Fingerprint = 6,
+    }
+
+    public AnswerKind Kind { get; set; }
+
+    /// <summary>The reply; empty for null.</summary>
+    public ReadOnlyMemory<byte> Payload { get; set; }
+
+    public string Reason { get; set; } = "";
+
+    public Outcome Outcome { get; set; }
+
+    public bool HasReceipt { get; set; }
+
+    /// <summary>With a token, a hash of the request.</summary>
+    public long Fingerprint { get; set; }
+
+    public bool IsDecision => Kind is AnswerKind.Replied or AnswerKind.Refused or AnswerKind.Threw;
+
+    public static EntityAnswer Of(AnswerKind kind, string reason = "") => new() { Kind = kind, Reason = reason };
+
+    public static EntityAnswer Of(Outcome outcome, string reason) => Of(AnswerKind.NotStored, reason) with { Outcome = outcome };
+
+    public static EntityAnswer Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var answer = new EntityAnswer();
+        for (var field = new FieldReader(bytes); field.Next();)
+        {
+            switch ((Field)field.Number)
+            {
+                case Field.Kind: answer.Kind = (AnswerKind)field.Int64(); break;
+                case Field.Payload: answer.Payload = field.Bytes(); break;
+                case Field.Reason: answer.Reason = field.Text(); break;
+                case Field.Outcome: answer.Outcome = (Outcome)field.Int64(); break;
+                case Field.HasReceipt: answer.HasReceipt = field.Bool(); break;
+                case Field.Fingerprint: answer.Fingerprint = field.Int64(); break;
+            }
+        }
+
+        return answer;
+    }
+
+    public override byte[] Encode()
+    {
+        var bytes = new ByteWriter(40 + Payload.Length);
+        var fields = new FieldWriter(bytes);
+        fields.Int64((int)Field.Kind, (long)Kind);
+        fields.Bytes((int)Field.Payload, Payload.Span);
+        fields.Text((int)Field.Reason, Reason);
+        fields.Int64((int)Field.Outcome, (long)Outcome);
+        fields.Bool((int)Field.HasReceipt, HasReceipt);
+        fields.Int64((int)Field.Fingerprint, Fingerprint);
+        return bytes.ToArray();
+    }
+
+    /// <summary>The exception of an answer that is no reply. A refusal is as that of a group.</summary>
+    /// <param name="entity">Such as <c>Cart 'ann'</c>.</param>
+    public Exception FailureOf(string entity, object request)
+    {
+        var text = $"{entity} could not answer {request.GetType().Name}: {Reason}";
+        return Kind switch
+        {
+            AnswerKind.Refused => new OperationFailedException(Outcome.Failed, Reason),
+            AnswerKind.NotStored => new OperationFailedException(Outcome, text),
+            AnswerKind.Threw or AnswerKind.Broken => new EntityFailedException(text, isTransient: false) { HasChangedNothing = true },
+            _ => new EntityFailedException(text, isTransient: true),
+        };
+    }
+}

@@ -1,0 +1,57 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Hosting;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Typed;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Hosting;
+using Akka.Serialization;
+
+namespace Actors.Durable;
+
+/// <summary>Sends an <see cref="EntityMessage"/>. Nodes with ordinary actors have it too, so that they can refuse one.</summary>
+internal sealed class EntitySerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+{
+    public override int Identifier => 1651;
+
+    public static void AddTo(AkkaConfigurationBuilder akka) =>
+        akka.WithCustomSerializer("actors-entities", [typeof(EntityMessage)], system => new EntitySerializer(system));
+
+    public override string Manifest(object o) => o switch
+    {
+        EntityRequest => "r",
+        EntityAnswer => "a",
+        _ => "w",
+    };
+
+    public override byte[] ToBinary(object obj) => ((EntityMessage)obj).Encode();
+
+    public override object FromBinary(byte[] bytes, string manifest)
+    {
+        try
+        {
+            return manifest switch
+            {
+                "r" => EntityRequest.Decode(bytes),
+                "a" => EntityAnswer.Decode(bytes),
+                "w" => WakeEntity.Instance,
+                _ => throw new MalformedException("its kind is unknown"),
+            };
+        }
+        catch (MalformedException e)
+        {
+            throw new SerializationException($"a message of an entity cannot be read: {e.Message}");
+        }
+    }
+}

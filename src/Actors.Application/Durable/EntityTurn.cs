@@ -1,0 +1,158 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.ExceptionServices;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Hosting;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Typed;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Persistence.Journal;
+
+namespace Actors.Durable;
+
+/// <summary>Takes what a handler does: for the journal, or for a test.</summary>
+internal interface ITurnOutput
+{
+    void Record(object change);
+
+    void Send(SentMessage message);
+
+    /// <param name="delay">The least time after the commit, by the clocks of the journal.</param>
+    void Schedule(ScheduledTimer timer, TimeSpan delay);
+
+    void Cancel(string name);
+
+    void Emit(object effect, string? key);
+}
+
+/// <summary>One run of a handler. A task that outlives it cannot reach the next one.</summary>
+internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
+{
+    private static readonly AsyncLocal<EntityTurn?> Running = new();
+
+    private readonly Lock _lock = new();        // the tasks of one handler may run in parallel
+    private readonly DurableEntity _entity = entity;
+    private ExceptionDispatchInfo? _failedApply;
+    private bool _isApplying;
+    private volatile bool _hasEnded;
+
+    /// <summary>Null outside of a handler.</summary>
+    public static EntityTurn? Current => Running.Value is { _hasEnded: false } turn ? turn : null;
+
+    public required DateTimeOffset WallTime { get; init; }
+
+    public MutationCheck? Mutations { get; init; }
+
+    /// <summary>Null in a test without a host.</summary>
+    public CallOrigin? Origin { get; init; }
+
+    private bool IsInApply => _isApplying && _lock.IsHeldByCurrentThread;
+
+    public static EntityTurn Of(DurableEntity entity) =>
+        Current is { IsInApply: false } turn && turn._entity == entity ? turn : throw OutsideOfHandler();
+
+    public static object Untagged(object change) => change is Tagged tagged ? tagged.Payload : change;
+
+    /// <summary>Returns the reply, or throws what the handler throws.</summary>
+    public async ValueTask<object?> RunAsync(object message)
+    {
+        Running.Value = this;
+        try
+        {
+            Mutations?.Note(_entity.Value);
+            var reply = await EntityClass.Of(_entity.GetType()).HandlerOf(message)(_entity, message).ConfigureAwait(false);
+            _failedApply?.Throw();
+            Mutations?.RequireUnchanged(_entity.Value);
+            return reply;
+        }
+        finally
+        {
+            lock (_lock)
+                _hasEnded = true;
+        }
+    }
+
+    public void Record(object change)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        using var scope = Enter();
+        Mutations?.RequireUnchanged(_entity.Value);
+        output.Record(change);
+        try
+        {
+            _isApplying = true;
+            _entity.Replay(Untagged(change));
+        }
+        catch (Exception e)
+        {
+            _failedApply = ExceptionDispatchInfo.Capture(e);        // the event would fail each recovery, even if the handler catches this
+            throw;
+        }
+        finally
+        {
+            _isApplying = false;
+        }
+
+        Mutations?.Note(_entity.Value);
+    }
+
+    public void Send(Type target, string id, object message)
+    {
+        var other = EntityClass.Of(target);
+        _ = other.HandlerOf(message);
+        using var scope = Enter();
+        output.Send(new SentMessage(target, IdTypes.Normalize(target.Name, other.IdType, id), message));
+    }
+
+    public void Schedule(ScheduledTimer timer, TimeSpan delay)
+    {
+        RequireName(timer.Name, "name of a timer");
+        _ = EntityClass.Of(_entity.GetType()).HandlerOf(timer.Message);
+        using var scope = Enter();
+        output.Schedule(timer, delay);
+    }
+
+    public void Cancel(string name)
+    {
+        RequireName(name, "name of a timer");
+        using var scope = Enter();
+        output.Cancel(name);
+    }
+
+    public void Emit(object effect, string? key)
+    {
+        ArgumentNullException.ThrowIfNull(effect);
+        RequireName(key ?? "", "key of an effect");
+        using var scope = Enter();
+        output.Emit(effect, key);
+    }
+
+    private static InvalidOperationException OutsideOfHandler() =>
+        new("Record, Send, Schedule, Emit and WallTime work only while a handler runs: await its tasks, and keep them out of Apply");
+
+    private static void RequireName(string? text, string what)
+    {
+        if (text is null || Encoding.UTF8.GetByteCount(text) > KeyValueLimits.MaxKeyBytes)
+            throw new CommandRejectedException($"the {what} must be a text of at most {KeyValueLimits.MaxKeyBytes} bytes");
+    }
+
+    private Lock.Scope Enter()
+    {
+        var scope = _lock.EnterScope();
+        if (!_hasEnded)
+            return scope;
+        scope.Dispose();
+        throw OutsideOfHandler();
+    }
+}

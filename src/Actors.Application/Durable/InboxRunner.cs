@@ -1,0 +1,194 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Hosting;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Persistence.Projections;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Typed;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+
+namespace Actors.Durable;
+
+/// <summary>Works off the inbox of one entity, one step at a time. A stuck parcel holds back only the later ones of its sender.</summary>
+internal sealed class InboxRunner
+{
+    private const int MaxReasonLength = 500;
+
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(900);
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
+
+    private readonly StoredEntity _entity;
+    private readonly List<InboxItem> _page = [];
+    private readonly HashSet<string> _stuckSenders = [];
+    private volatile bool _mustRead;
+    private bool _isInPass;
+    private long _version;
+    private long _cursor;
+    private long _passedAt;
+    private long? _warnedAt;
+
+    public InboxRunner(StoredEntity entity)
+    {
+        _entity = entity;
+        entity.Loaded += OnLoaded;
+        entity.Committed += OnCommitted;
+    }
+
+    public bool HasWork => _mustRead || _page.Count > 0 || _entity.Snapshots.IsOverdue;
+
+    /// <summary>It may be called while a step runs.</summary>
+    public void Wake() => _mustRead = true;
+
+    /// <summary>Never throws. After a failure, the next wake tries again.</summary>
+    public async ValueTask StepAsync()
+    {
+        try
+        {
+            if (!_entity.IsLoaded)
+                await _entity.LoadAsync().ConfigureAwait(false);
+            else if (_page.Count > 0)
+                await HandleFirstAsync().ConfigureAwait(false);
+            else if (_mustRead)
+                await ReadAsync().ConfigureAwait(false);
+            else if (_entity.Snapshots.IsOverdue)
+                await _entity.TryCommitAsync(_entity.NewCommit(span: null)).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            Warn("its inbox or its snapshot", e);
+            Rewind();
+            _mustRead = false;
+            _entity.Snapshots.IsOverdue = false;
+        }
+    }
+
+    // A new instance reads its inbox, so it notices a parcel that the old one handles late.
+    private void OnLoaded(bool hasParcels)
+    {
+        if (_entity.Head.Version != _version)
+            Rewind();
+        _version = _entity.Head.Version;
+        if (hasParcels && _cursor == 0)
+            Wake();
+    }
+
+    private void OnCommitted(EntityCommit commit)
+    {
+        _version = _entity.Head.Version;
+        foreach (var timer in commit.Timers)
+            _page.RemoveAll(item => item.Parcel.Kind is ParcelKind.Timer && item.Parcel.Text == timer.Name);
+    }
+
+    private void Rewind()
+    {
+        _page.Clear();
+        _stuckSenders.Clear();
+        _cursor = 0;
+        _passedAt = Stopwatch.GetTimestamp();
+    }
+
+    private async Task ReadAsync()
+    {
+        if (_stuckSenders.Count > 0 && !_isInPass && Stopwatch.GetElapsedTime(_passedAt) > RetryAfter)
+            Rewind();
+        _mustRead = false;
+        var (version, page) = await _entity.Journal.ReadInboxAsync(_entity.Address.PersistenceId, _cursor).ConfigureAwait(false);
+        _isInPass = page.HasMore;
+        if (!_entity.Confirm(version) || page.HasMore)
+            Wake();
+        if (!_entity.IsLoaded || page.Items is not [.., var last])
+            return;
+        _cursor = last.Number;
+        _page.AddRange(page.Items);
+    }
+
+    private async Task HandleFirstAsync()
+    {
+        var item = _page[0];
+        _page.RemoveAt(0);
+
+        // Timers have no order that a stuck one could break.
+        var sender = item.Parcel.Kind is ParcelKind.Timer ? $"\n{item.Parcel.Text}" : item.Parcel.From.PersistenceId;
+        var mayRun = item.Row.List is BacklogList.Messages && !_stuckSenders.Contains(sender);
+        if (!mayRun || !await TryHandleAsync(item).ConfigureAwait(false))
+            _stuckSenders.Add(sender);
+    }
+
+    /// <summary>False when the parcel must wait.</summary>
+    private async Task<bool> TryHandleAsync(InboxItem item)
+    {
+        if (Read(item.Parcel) is not { } message)
+            return false;
+        var meter = new TurnMeter(_entity.Hosted.Name, message, item.Row.Trace);
+        var outcome = AnswerKind.Retry;
+        try
+        {
+            var origin = new CallOrigin(_entity.Name, new RequestId(item.Row.Time, (ulong)item.Number), callers: []);
+            var time = DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(item.Row.Time, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
+            var decision = await _entity.DecideAsync(message, origin, time, meter.Span, hasCaller: false).ConfigureAwait(false);
+            if (TransientFailures.Include(decision.Failure))
+                return false;
+            decision.Changes.Commit.Trace = meter.Next;
+            if (await TryCommitAsync(item, decision).ConfigureAwait(false))
+                outcome = decision.Answer.Kind;
+            return true;
+        }
+        finally
+        {
+            meter.End(outcome);
+        }
+    }
+
+    private async Task<bool> TryCommitAsync(InboxItem item, Decision decision)
+    {
+        var commit = decision.Changes.Commit;
+        commit.Handled = item.Number;
+        commit.Refusal = decision.Failure is null ? null : string.Concat(decision.Answer.Reason.EnumerateRunes().Take(MaxReasonLength));
+        if (!await _entity.TryCommitAsync(decision.Changes).ConfigureAwait(false))
+        {
+            Rewind();
+            Wake();
+            return false;
+        }
+
+        if (commit.Refusal is { } reason && item.Parcel.Kind is not ParcelKind.Message)
+            _entity.Host.Log.Warning("{0}: its {1} is parked; see 'actors backlog': {2}", _entity.Name, item.Parcel.Describe(), reason);
+        return true;
+    }
+
+    /// <summary>Null when this version of the class does not know the message. Another one may, so it is not refused.</summary>
+    private object? Read(Parcel parcel)
+    {
+        try
+        {
+            var message = _entity.Host.Messages.Read(parcel.Payload)!;
+            if (parcel.Kind is ParcelKind.Return)
+                return new ReturnedMessage(parcel.From.Type, parcel.From.Id, parcel.Text, message);
+            _ = _entity.Hosted.Class.HandlerOf(message);
+            return message;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            Warn($"its {parcel.Describe()}", e);
+            return null;
+        }
+    }
+
+    private void Warn(string subject, Exception failure)
+    {
+        if (_warnedAt is { } last && Stopwatch.GetElapsedTime(last) < WarningInterval)
+            return;
+        _warnedAt = Stopwatch.GetTimestamp();
+        _entity.Host.Log.Warning("{0}: {1} must wait: {2}", _entity.Name, subject, failure.Message);
+    }
+}

@@ -1,0 +1,55 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Calls;
+using Actors.Hosting;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Typed;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+
+namespace Actors.Durable;
+
+/// <summary>Turns requests, replies, messages and effects into bytes at once, so that no later change of an object alters them.</summary>
+/// <remarks>It follows the rules of the wire, also for what the journal stores. Null has no bytes.</remarks>
+internal sealed class MessageCodec(ExtendedActorSystem system) : IValueCodec
+{
+    /// <summary>What the envelopes, the ids and Akka.Remote add to a request or a reply.</summary>
+    private const int EnvelopeBytes = 2_000;
+
+    private readonly long _maxBytes = (system.Settings.Config.GetByteSize(MessageCheck.FrameSize) ?? int.MaxValue) - EnvelopeBytes;
+
+    /// <exception cref="SerializationException">The value cannot travel between nodes.</exception>
+    public ReadOnlyMemory<byte> Write(object? value)
+    {
+        if (value is null)
+            return default;
+        var (serializer, manifest, payload) = CallPayloads.Serialize(system, value);
+        var bytes = new ByteWriter(16 + (3 * manifest.Length) + payload.Length);
+        PayloadCodec.WritePayloadHeader(bytes, serializer, manifest);
+        bytes.Raw(payload);
+        return bytes.Length <= _maxBytes ? bytes.Memory : throw MessageCheck.TooLarge(value, bytes.Length);
+    }
+
+    public object? Read(ReadOnlyMemory<byte> bytes)
+    {
+        if (bytes.IsEmpty)
+            return null;
+        var reader = new ByteReader(bytes);
+        var (serializer, manifest) = PayloadCodec.ReadPayloadHeader(ref reader);
+        return CallPayloads.Deserialize(system, serializer, manifest, reader.Raw(reader.Remaining).ToArray());
+    }
+
+    byte[] IValueCodec.Encode<T>(T value) => Write(value).ToArray();
+
+    T IValueCodec.Decode<T>(ReadOnlySpan<byte> bytes) => (T)Read(bytes.ToArray())!;
+}

@@ -1,0 +1,68 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Hosting;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Typed;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+
+namespace Actors.Durable;
+
+/// <summary>Encodes what a handler does, while it does it.</summary>
+/// <param name="writer">The writer of the events.</param>
+internal sealed class PendingCommit(EntityHost host, JournalGroups groups, EntityAddress self, string writer) : ITurnOutput
+{
+    /// <summary>Bounds the work of one log entry.</summary>
+    private const int MaxBacklogItems = 1_000;
+
+    private EntityCommit? _commit;
+
+    /// <summary>A read makes none.</summary>
+    public EntityCommit Commit => _commit ??= new EntityCommit();
+
+    public List<(ReadOnlyMemory<byte> Content, IReadOnlyList<string> Tags)> Events { get; } = [];
+
+    public bool HasChanges => Events.Count > 0 || _commit?.BacklogItems > 0;
+
+    public void Clear()
+    {
+        Events.Clear();
+        _commit = null;
+    }
+
+    public void Record(object change) => Events.Add(host.EncodeEvent(change, writer));
+
+    public void Send(SentMessage message) => Commit.Messages.Add(new Parcel(ParcelKind.Message, EncodeItem(message.Message))
+    {
+        From = self,
+        To = host.ClassOf(message.Entity).AddressOf(message.Id, groups),
+    });
+
+    // The delay counts too, so a late clock of this node makes no timer early.
+    public void Schedule(ScheduledTimer timer, TimeSpan delay) => Commit.Timers.Add(
+        new TimerChange(timer.Name, EncodeItem(timer.Message), (long)delay.TotalMilliseconds, timer.Time.ToUnixTimeMilliseconds() + 1));
+
+    public void Cancel(string name) => Commit.Timers.Add(new TimerChange(name, EncodeItem(item: null)));
+
+    public void Emit(object effect, string? key) => Commit.Effects.Add(new NewEffect(EncodeItem(effect, EffectOutbox.MaxEffectBytes), key));
+
+    private ReadOnlyMemory<byte> EncodeItem(object? item, int maxBytes = Parcel.MaxPayloadBytes)
+    {
+        if (Commit.BacklogItems == MaxBacklogItems)
+            throw new CommandRejectedException($"a request may have {MaxBacklogItems} messages, timers and effects: continue in a timer");
+        var bytes = host.Messages.Write(item);
+        return bytes.Length <= maxBytes
+            ? bytes
+            : throw new CommandRejectedException($"{item?.GetType().Name} of {bytes.Length} bytes is over the limit of {maxBytes}");
+    }
+}

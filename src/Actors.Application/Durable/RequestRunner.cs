@@ -1,0 +1,122 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.IO.Hashing;
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Hosting;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Typed;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+
+namespace Actors.Durable;
+
+/// <summary>Answers the requests of one entity, so that each counts once. The README has the rules.</summary>
+internal sealed class RequestRunner(StoredEntity entity)
+{
+    /// <summary>The caller of a slower handler may have repeated. Without a receipt, it would wait for a second run.</summary>
+    private static readonly TimeSpan SlowHandler = TimeSpan.FromMilliseconds(900);
+
+    /// <summary>Never throws. Null when the entity had missed a commit, so that the request must run again.</summary>
+    /// <param name="message">An <see cref="EntityRequest"/>, or the plain message of a <c>Tell</c> or of an older caller.</param>
+    public async ValueTask<EntityAnswer?> RunAsync(object message, string? traceParent)
+    {
+        var call = message as EntityRequest;
+        TurnMeter? meter = null;
+        EntityAnswer? answer;
+        try
+        {
+            var request = call is null ? message : entity.Host.Messages.Read(call.Payload)!;
+            _ = entity.Hosted.Class.HandlerOf(request);
+            meter = new TurnMeter(entity.Hosted.Name, request, TraceOf(call?.TraceParent ?? traceParent));
+            answer = await AnswerAsync(request, call, meter.Value).ConfigureAwait(false);
+        }
+        catch (OperationFailedException e)
+        {
+            answer = EntityAnswer.Of(AnswerKind.Retry, e.Message);
+        }
+        catch (Exception e)
+        {
+            entity.Host.Log.Error(e, "{0} cannot run a request", entity.Name);
+            answer = EntityAnswer.Of(AnswerKind.Broken, PortableReplies.MessageOf(e));
+        }
+
+        meter?.End(answer?.Kind ?? AnswerKind.Retry);
+        return answer;
+    }
+
+    private static StoredTrace TraceOf(string? traceParent) =>
+        ActivityContext.TryParse(traceParent, traceState: null, isRemote: true, out var span) ? new StoredTrace(span) : default;
+
+    private static long FingerprintOf(EntityRequest call) => call.Id.IsToken ? (long)XxHash3.HashToUInt64(call.Payload.Span) : 0;
+
+    /// <summary>Null when the request has not run before.</summary>
+    private static EntityAnswer? FirstAnswer(EntityRequest call, ReceiptLookup lookup)
+    {
+        const string TooOld = "the call is older than its receipt would be, so it may have counted: check the caller's clock";
+        if (lookup.Answer.IsEmpty)
+            return lookup.MayBeForgotten ? EntityAnswer.Of(Outcome.Unknown, TooOld) : null;
+        var first = EntityAnswer.Decode(lookup.Answer);
+        return first.Fingerprint == FingerprintOf(call)
+            ? first
+            : EntityAnswer.Of(Outcome.TokenReused, "the token was used for another request: take a new one");
+    }
+
+    private bool MayHaveReceipt(EntityRequest call) => call.NeedsReceipt || call.Id.IsToken || call.Id.Time <= entity.Head.RepeatedUpTo;
+
+    private async ValueTask<EntityAnswer?> AnswerAsync(object request, EntityRequest? call, TurnMeter meter)
+    {
+        if (!entity.IsLoaded)
+            await entity.LoadAsync().ConfigureAwait(false);
+        if (call is not null && MayHaveReceipt(call))
+        {
+            var lookup = await entity.Journal.FindReceiptAsync(entity.Address.PersistenceId, call.Id).ConfigureAwait(false);
+            if (!entity.Confirm(lookup.Version))
+                return null;
+            if (FirstAnswer(call, lookup) is { } first)
+                return first;
+        }
+
+        var start = Stopwatch.GetTimestamp();
+        var origin = new CallOrigin(entity.Name, call?.Id ?? RequestId.New(), (IReadOnlyList<string>?)call?.Callers ?? []);
+        var decision = await entity.DecideAsync(request, origin, DateTimeOffset.UtcNow, meter.Span, hasCaller: true).ConfigureAwait(false);
+        var needsReceipt = call is not null && (call.NeedsReceipt || Stopwatch.GetElapsedTime(start) > SlowHandler);
+        if (!decision.Changes.HasChanges && !needsReceipt)
+            return decision.Answer;
+        decision.Changes.Commit.Trace = meter.Next;
+        return await CommitAsync(decision.Changes, decision.Answer, call).ConfigureAwait(false);
+    }
+
+    private async Task<EntityAnswer?> CommitAsync(PendingCommit changes, EntityAnswer answer, EntityRequest? call)
+    {
+        if (call is not null)
+        {
+            answer.HasReceipt = true;
+            answer.Fingerprint = FingerprintOf(call);
+            changes.Commit.Request = call.Id;
+            changes.Commit.Answer = answer.Encode();
+        }
+
+        try
+        {
+            var repeatedAt = call is { NeedsReceipt: true } ? call.Id.Time : 0;
+            return await entity.TryCommitAsync(changes, repeatedAt).ConfigureAwait(false) ? answer : null;
+        }
+        catch (OperationFailedException e) when (e.NotApplied)
+        {
+            return EntityAnswer.Of(e.Outcome, e.Message);
+        }
+        catch (Exception e)
+        {
+            return EntityAnswer.Of(AnswerKind.Retry, e.Message);
+        }
+    }
+}

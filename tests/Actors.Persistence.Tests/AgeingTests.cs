@@ -29,7 +29,7 @@ public sealed class AgeingTests(ITestOutputHelper output) : IDisposable
     [MemberData(nameof(Subjects))]
     public async Task An_operation_walks_over_few_tombstones_after_many_turnovers(string name)
     {
-        var retention = TimeSpan.FromMilliseconds(name is "channels" ? 150 : 20);       // no channel closes within a second
+        var retention = TimeSpan.FromMilliseconds(name is "channels" or "entity-channels" ? 150 : 20);      // they close after a second
         var subject = Subject.Create(name, Live, retention);
         using var host = HostOf(subject);
         await host.StartAsync();

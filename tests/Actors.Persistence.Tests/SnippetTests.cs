@@ -71,6 +71,7 @@ public sealed partial class SnippetTests
     [InlineData("docs/develop/changing-your-code.md", "Actors.Persistence.Projections")]
     [InlineData("docs/develop/client-nodes.md")]
     [InlineData("docs/develop/embedding.md", "Actors.Hosting.Http Microsoft.AspNetCore.Builder")]
+    [InlineData("docs/develop/entities.md", "Xunit")]
     [InlineData("docs/develop/key-value.md")]
     [InlineData("docs/develop/keyspaces.md")]
     [InlineData("docs/develop/messages-and-timers.md")]
@@ -80,7 +81,6 @@ public sealed partial class SnippetTests
         "Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Akka.Persistence "
         + "Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
     [InlineData("docs/develop/projections.md", "Actors.Persistence.Projections Akka.Persistence Npgsql System.Data.Common")]
-    [InlineData("docs/develop/requests.md", "Akka.Persistence")]
     [InlineData("docs/develop/simulator.md", "Actors.Simulator Actors.TestKit Xunit")]
     [InlineData(
         "docs/develop/state-machines.md", "Actors.Replication.Operations Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Xunit")]
@@ -92,11 +92,11 @@ public sealed partial class SnippetTests
     [InlineData("docs/messaging/broadcast.md", "Actors.Broadcast Actors.Delivery Actors.Hosting.Http")]
     [InlineData("docs/messaging/byzantine-faults.md", "Actors.Broadcast")]
     [InlineData("docs/messaging/reliable-links.md", "Actors.Broadcast Actors.Delivery Actors.Storage")]
-    [InlineData("docs/develop/older-calls.md", "Actors.Hosting.Http Actors.Persistence.Projections Actors.TestKit")]
+    [InlineData("docs/develop/older-calls.md", "Actors.Hosting.Http Actors.Persistence.Projections Actors.TestKit Akka.Persistence")]
     [InlineData("src/Actors/README.md")]
     [InlineData("src/Actors.Application/README.md")]
     [InlineData("src/Actors.TestKit/README.md", "Actors.TestKit")]
-    [InlineData("README.md", "Akka.Persistence")]
+    [InlineData("README.md")]
     public void The_snippets_of_a_page_compile_and_drop_no_result(string page, string ownNamespace = "") =>
         Assert.All(Compiled(ManualPage.Read(page), ownNamespace), snippet => Assert.Empty(
             from statement in snippet.SyntaxTree.GetRoot().DescendantNodes().OfType<ExpressionStatementSyntax>()

@@ -1,7 +1,9 @@
 using Actors.Hosting.Projections;
+using Actors.Persistence.EntityStore;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
 using Actors.Persistence.Projections;
+using Actors.Persistence.Tests.Application.Durable;
 using Actors.Typed;
 using Akka.Actor;
 using Akka.Persistence;
@@ -27,7 +29,7 @@ public sealed class StoredRecordsTests
                 .. await SecondLevelAsync(), .. await MarksAsync(), .. await ThirdLevelAsync(), .. await ProjectionsAsync(),
                 .. await RosterAsync(), .. await FifthLevelAsync(), .. await SubscriptionsAsync(), .. await RecoveriesAsync(),
                 .. await KeptRangeAsync(), .. await BatchPartsAsync(), .. await RestAsync(), .. await ImportAsync(),
-                .. await SecondImportAsync(),
+                .. await SecondImportAsync(), .. await EntitiesAsync(),
             ]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
@@ -156,6 +158,16 @@ public sealed class StoredRecordsTests
         await writer.PutAsync(new Row("a", 1, Bytes(8)) { Place = 70 });
         await writer.SetEventSumAsync("b", 5);
         return Records("journal with a second import", group);
+    }
+
+    private static async Task<IEnumerable<string>> EntitiesAsync()
+    {
+        var group = new AppliedGroup(new JournalMachine()) { HasWallTime = true };
+        group.RaiseLevel(JournalMachine.EighthLevel);
+        var journal = new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(1));
+        foreach (var request in (RequestId[])[new(Time: 1, 2), RequestId.OfToken("one"u8)])
+            await journal.Entities.CommitAsync("a", await EntityRowTests.FullCommitAsync(journal, request));
+        return [.. Records("journal with an entity", group), Line("whole commit of an entity", group.Commands[0])];
     }
 
     private static async Task<IEnumerable<string>> BatchPartsAsync()

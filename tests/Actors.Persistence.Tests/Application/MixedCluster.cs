@@ -1,5 +1,6 @@
 using Akka.Cluster;
 using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Persistence.Tests.Application;
@@ -18,6 +19,9 @@ internal sealed class MixedCluster : IAsyncDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("actors-mixed-").FullName;
     private readonly int[] _seed = Ports.Free(1);
     private readonly List<DiaryApp> _apps = [];
+
+    /// <summary>All programs have it among their services.</summary>
+    public object Service { get; init; } = new();
 
     public static Task UpAsync(DiaryApp app) =>
         Eventually.TrueAsync("the member is up", () => app.Cluster.SelfMember.Status is MemberStatus.Up);
@@ -50,7 +54,8 @@ internal sealed class MixedCluster : IAsyncDisposable
     private async Task<DiaryApp> StartAsync(string[] settings, Action<ActorsBuilder> declare, string hocon)
     {
         var app = new DiaryApp("Production", settings, builder => builder.AddActors("diary", all =>
-            declare(all.ConfigureAkka(akka => akka.AddHocon($"{Hocon}\n{hocon}", HoconAddMode.Prepend)))));
+            declare(all.ConfigureAkka(akka => akka.AddHocon($"{Hocon}\n{hocon}", HoconAddMode.Prepend))))
+            .Services.AddSingleton(Service.GetType(), Service));
         _apps.Add(app);
         await Task.Run(app.StartAsync);
         return app;

@@ -52,6 +52,9 @@ internal static class BankProgram
         var total = new BroadcastSpec(Reliability.UniformReliable, Ordering.Total);
         builder.AddActors("swarm", swarm => swarm
             .AddEntity<Ledger>("ledgers", shards: 8)
+            .AddEntity<Account>("accounts", shards: 4)
+            .AddEntity<Show>("shows", shards: 2)
+            .AddEffectHandler<Payments>("shows", new() { ClaimTimeout = TimeSpan.FromSeconds(4) })
             .AddProjection<EntryCount>("entries")
             .ConfigureNode(node => node.AddBroadcast(NewsListener.Group, group => group with { AllNodes = true, Spec = total })));
         builder.Services.AddHostedService<NewsListener>().AddHostedService<JoinListener>();

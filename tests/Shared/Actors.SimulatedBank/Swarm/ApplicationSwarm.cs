@@ -4,6 +4,7 @@ using Actors.Simulator;
 using Actors.TestKit;
 using Actors.Typed;
 using Akka.Actor;
+using Akka.Hosting;
 
 namespace Actors.SimulatedBank;
 
@@ -20,6 +21,7 @@ public sealed class ApplicationSwarm
 
     private readonly SimulatedCluster _cluster;
     private readonly Witness _witness;
+    private readonly Customers _customers;
     private readonly Random _random;
     private readonly bool _isOrderly;
     private readonly bool _isMixed;
@@ -29,14 +31,17 @@ public sealed class ApplicationSwarm
     {
         _cluster = cluster;
         _witness = new Witness(cluster.Log);
+        _customers = new Customers(cluster, _witness);
         _random = cluster.Random;
         _isOrderly = _random.Next(5) == 0;
         _isMixed = _random.Next(4) == 0;
+        var journals = $"akka.persistence.journal.replicated.groups = {_random.Next(1, 3)}";
         cluster.ConfigureServices = services =>
         {
             // Each start draws again, as in a roll-out or a rollback.
             var declared = services.Select(service => service.ImplementationInstance).OfType<ActorsBuilder>().Single();
             declared.DirectCalls = !_isMixed || _random.Next(2) == 0;
+            declared.ConfigureAkka(akka => akka.AddHocon(journals, HoconAddMode.Prepend));
             services.AddSingleton(_witness);
         };
         cluster.FaultKinds = _isOrderly
@@ -70,7 +75,7 @@ public sealed class ApplicationSwarm
         for (; _cluster.HasFaults || !changes.IsCompleted; await Task.Delay(_random.Next(_isOrderly ? 150 : 400)))
         {
             var id = _random.GetItems(Ids, 1)[0];
-            for (var burst = _random.Next(1, 4); burst > 0; burst--)
+            for (var burst = _random.Next(1, 6); burst > 0; burst--)
                 _ = UseAsync(_cluster.Nodes[_random.Next(_cluster.Nodes.Count)], id);
         }
 
@@ -107,7 +112,9 @@ public sealed class ApplicationSwarm
         {
             if (!node.IsRunning)
                 return;
-            if (!node.IsClient && _random.Next(8) == 0)
+            if (_random.Next(2) == 0)
+                await _customers.UseAsync(node, ++_numbers);
+            else if (!node.IsClient && _random.Next(8) == 0)
                 await BroadcastAsync(node, ++_numbers);
             else if (_random.Next(4) == 0)
                 await node.CallAsync(services => MarkAsync(services.GetRequiredService<Entities<Ledger>>()[id], $"{node}.{node.Starts}"));
@@ -198,5 +205,6 @@ public sealed class ApplicationSwarm
                 throw new PropertyException("Every Node Hears", $"{deaf} lacks the last broadcast");
         });
         _witness.CheckOrderOfBroadcasts();
+        await _cluster.EventuallyAsync(() => _customers.AuditAsync(nodes[0]));
     }
 }

@@ -23,6 +23,9 @@ public sealed class Witness(Action<string> log)
     /// <summary>The broadcast messages, by the name of the process.</summary>
     public Dictionary<string, List<int>> Heard { get; } = [];
 
+    /// <summary>The holds that were charged, by the ids of their effects.</summary>
+    public Dictionary<Guid, int> Charges { get; } = [];
+
     /// <summary>Called when a process becomes a member of an Akka cluster.</summary>
     public Action? OnJoin { get; set; }
 

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.Operations;
 using static Actors.Testing.Entries;
 
 namespace Actors.Testing;
@@ -34,6 +35,9 @@ internal sealed class AppliedGroup : IReplicatedGroup
     /// <summary>The log time from one entry to the next.</summary>
     public TimeSpan Step { get; set; } = TimeSpan.FromMilliseconds(1);
 
+    /// <summary>True gives each command a wall time that equals its log time.</summary>
+    public bool HasWallTime { get; init; }
+
     /// <summary>True lets each query that can have a prefetch find all rows in the store, and none in its cache.</summary>
     public bool IsCold { get; set; }
 
@@ -57,8 +61,12 @@ internal sealed class AppliedGroup : IReplicatedGroup
     public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) => Locked(() =>
     {
         _commands.Add(command.ToArray());
-        return Task.FromResult(Reply(Append(new EntryDraft(EntryKind.Command, _session, ++_sequence, _sequence, token, command))));
+        var draft = new EntryDraft(EntryKind.Command, _session, ++_sequence, _sequence, token, command);
+        return Task.FromResult(Reply(Append(draft with { WallTime = HasWallTime ? _last.Timestamp + (long)Step.TotalMilliseconds : 0 })));
     });
+
+    public GroupReply Operate(Operation operation) =>
+        Locked(() => Reply(Append(new EntryDraft(EntryKind.Operation, _session, ++_sequence, _sequence, default, operation.Encode()))));
 
     public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
         => Task.FromResult(Locked(() => Reply(IsCold ? QueryCold(query) : _applier.Query(query))));

@@ -1,0 +1,98 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using Actors.Backups;
+using Actors.Clustering;
+using Actors.Durable;
+using Actors.Hosting;
+using Actors.Membership;
+using Actors.Persistence.EntityStore;
+using Actors.Persistence.Projections;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.TestKit;
+using Actors.Typed;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
+using Akka.Configuration;
+using Akka.Hosting;
+using Akka.Persistence;
+using Akka.Persistence.Query;
+using Microsoft.Extensions.DependencyInjection;
+using Activity = System.Diagnostics.Activity;
+
+namespace Actors.Persistence.Tests.Application.Durable;
+
+[Gate]
+public sealed class EntityTelemetryTests : NotebookTest
+{
+    [Fact]
+    public async Task One_trace_leads_through_the_write_to_a_message_a_timer_an_effect_and_a_projection()
+    {
+        await StartAsync(app => AddErrands(app.AddProjection<Copies>("copies")));
+        ConcurrentQueue<Activity> spans = [];
+        using var request = new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == Tracing.SourceName,
+            Sample = (ref span) => span.Parent.TraceId == request.TraceId ? ActivitySamplingResult.AllDataAndRecorded : default,
+            ActivityStopped = spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+
+        await RunAsync("send bob soon timer emit key record end");
+
+        await Eventually.TrueAsync("the projection has a span", () => Named("actors.projection").Count > 0);
+        await Eventually.TrueAsync("the handlers have ended", () => AncestorsOf(Named("actors.projection")[0]).Count() == 4);
+        Assert.All(AncestorsOf(Named("actors.projection")[0]), span => Assert.Equal("books Script", span.DisplayName));
+        Assert.NotEmpty(Named("actors.effect"));
+        Assert.Contains(Named("actors.submit"), write => AncestorsOf(write).Count() == 1);
+
+        List<Activity> Named(string name) => [.. spans.Where(span => span.OperationName == name && span.TraceId == request.TraceId)];
+
+        IEnumerable<Activity> AncestorsOf(Activity span) =>
+            spans.FirstOrDefault(each => each.SpanId == span.ParentSpanId) is { } parent ? AncestorsOf(parent).Append(parent) : [];
+    }
+
+    [Fact]
+    public async Task A_metric_has_the_time_and_the_outcome_of_each_type_of_entity_and_request()
+    {
+        await StartAsync(app => app.AddEntity<Archive>("measured"));
+        ConcurrentQueue<string> series = [];
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, self) =>
+        {
+            if (instrument.Name == "actors.entity.duration")
+                self.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<double>((_, _, tags, _) => series.Enqueue($"{tags[0].Value} {tags[1].Value} {tags[2].Value}"));
+        listener.Start();
+
+        foreach (var steps in (string[])["record a", "reject", "throw"])
+            await Record.ExceptionAsync(() => App.Get<Entities<Archive>>()["ann"].Ask(new Script(steps)));
+
+        Assert.All(["ok", "refused", "failed"], outcome => Assert.Contains($"measured Script {outcome}", series));
+    }
+
+    [Fact]
+    public async Task A_caller_waits_until_a_projection_has_its_write()
+    {
+        await StartAsync(app => app.AddProjection<Copies>("copies"));
+        await RunAsync("record a");
+
+        await Book().WaitForProjectionAsync("copies", DiaryApp.Patience);
+
+        Assert.Contains(new Noted("a"), Knobs.Seen);
+    }
+
+    private sealed class Copies(Knobs knobs) : AtLeastOnceProjection
+    {
+        protected override async Task HandleAsync(EventEnvelope envelope, CancellationToken cancellation)
+        {
+            await Task.Delay(100, cancellation);
+            knobs.Seen.Enqueue(envelope.Event);
+        }
+    }
+}

@@ -1,12 +1,9 @@
 using Actors;
-using Akka.Actor;
-using Akka.Persistence;
 
 namespace AppNamespace;
 
 // Nodes and the journal know each type by its [Name]. Keep these names, and rename the classes as you like.
 
-/// <summary>A cart holds each item once, so a client may repeat this command.</summary>
 [Name("add-item")]
 public sealed record AddItem(string Item) : IRequest<CartItems>;
 
@@ -20,27 +17,21 @@ public sealed record CartItems(string[] Items);
 [Name("item-added")]
 public sealed record ItemAdded(string Item);
 
-/// <summary>Sharding runs each cart on one node, and starts it from its events. The constructor may also ask for services.</summary>
-public sealed class Cart : ReceivePersistentActor
+/// <summary>Sharding runs each cart on one node, and starts it from its events. A constructor may ask for services.</summary>
+[PersistenceId("cart-{id}")]
+public sealed class Cart : Entity<CartItems>, IHandles<AddItem, CartItems>, IHandles<GetItems, CartItems>
 {
-    private readonly List<string> _items = [];
+    protected override CartItems Initial => new([]);
 
-    public Cart(string id)
+    public CartItems Handle(GetItems request) => State;
+
+    public CartItems Handle(AddItem request)
     {
-        PersistenceId = $"cart-{id}";
-        Recover<ItemAdded>(Apply);
-        Command<GetItems>(_ => Reply());
-        Command<AddItem>(add => _items.Contains(add.Item), _ => Reply());
-        Command<AddItem>(add => Persist(new ItemAdded(add.Item), added =>
-        {
-            Apply(added);
-            Reply();
-        }));
+        if (!State.Items.Contains(request.Item))
+            Record(new ItemAdded(request.Item));
+        return State;       // the caller gets it when the event is stored
     }
 
-    public override string PersistenceId { get; }
-
-    private void Apply(ItemAdded added) => _items.Add(added.Item);
-
-    private void Reply() => Sender.Tell(new CartItems([.. _items]));
+    protected override CartItems Apply(CartItems state, object change) =>
+        change is ItemAdded added ? new([.. state.Items, added.Item]) : state;
 }

@@ -10,11 +10,11 @@ builder.AddActors("app", shop => shop.AddEntity<Cart>("carts").AddProjection<Dem
 var app = builder.Build();
 app.MapGet("/", () => "Try PUT /carts/ann/apples, GET /carts/ann and GET /demand/apples\n");
 
-// AskRepeating gets its answer although a node dies, but may deliver a command twice. Ask never does.
+// An Ask counts once, and gets its answer although a node dies.
 app.MapPut("/carts/{id:maxlength(64)}/{item:maxlength(64)}", (string id, string item, Entities<Cart> carts, CancellationToken stop) =>
-    carts[id].AskRepeating(new AddItem(item), stop));
+    carts[id].Ask(new AddItem(item), stop));
 app.MapGet("/carts/{id:maxlength(64)}", (string id, Entities<Cart> carts, CancellationToken stop) =>
-    carts[id].AskRepeating(new GetItems(), stop));
+    carts[id].Ask(new GetItems(), stop));
 app.MapGet("/demand/{item:maxlength(64)}", async (string item, TypedGroup<ItemAdded, long> demand, CancellationToken stop) =>
     new { Carts = await demand.QueryAsync(new CartsWith(item), stop) });
 app.Run();

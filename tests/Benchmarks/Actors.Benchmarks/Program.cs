@@ -135,7 +135,7 @@ internal static class Program
         var systems = new Option<string>("--systems")
         {
             Description = "The systems, separated by commas. Each ratio is the value of the first, divided by that of another",
-            DefaultValueFactory = _ => "actors,actors-resolver,akka-sql,orleans",
+            DefaultValueFactory = _ => "actors,actors-ordinary,actors-resolver,akka-sql,orleans",
         };
         var known = Enum.GetValues<ShopPart>().ToDictionary(part => part.Name(), part => (ShopPart?)part);
         var all = string.Join(',', known.Keys);

@@ -7,7 +7,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Actors.Benchmarks.Shops;
 
 /// <summary>The template's carts under Cluster.Sharding.</summary>
-internal sealed class AkkaShop(ActorSystem system, Entities<Cart> carts, HealthCheckService health) : IShop<CartItems>
+internal sealed class AkkaShop<TCart>(ActorSystem system, Entities<TCart> carts, HealthCheckService health) : IShop<CartItems>
+    where TCart : class
 {
     private const double BaseLeaseSeconds = 0.6;
     private const double BaseTimeoutSeconds = 3;

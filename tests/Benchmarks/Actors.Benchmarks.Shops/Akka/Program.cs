@@ -23,15 +23,18 @@ const string Common = """
 
 var builder = Shop.CreateBuilder(args);
 var seeds = builder.Setting("hosts").Split(',').Select(host => $"{host}:{Shop.ClusterPort}").ToList();
-builder.Services.AddSingleton<IShop<CartItems>, AkkaShop>().AddHealthChecks();
+builder.Services.AddHealthChecks();
 if (builder.Setting("system") == "akka-sql")
     AddSql();
+else if (builder.Setting("system") == "actors-ordinary")
+    AddActors<OrdinaryCart>();
 else
-    AddActors();
+    AddActors<Cart>();
 Shop.Run<CartItems>(builder);
 
-void AddActors()
+void AddActors<TCart>() where TCart : class
 {
+    builder.Services.AddSingleton<IShop<CartItems>, AkkaShop<TCart>>();
     var config = $$"""
         actors {
           cluster = app, node = {{builder.Setting("node")}}, address = "{{builder.Setting("host")}}:{{Shop.ClusterPort}}", insecure = on
@@ -41,20 +44,23 @@ void AddActors()
         """;
     builder.AddActors("app", shop =>
     {
-        shop.AddEntity<Cart>("carts").AddProjection<Demand>("demand");
+        shop.AddEntity<TCart>("carts").AddProjection<Demand>("demand");
         shop.ConfigureAkka(akka => akka.AddHocon($"{Common}\n{config}", HoconAddMode.Prepend));
         shop.FastFailover = builder.Setting("system") != "actors-resolver";
     });
 }
 
-void AddSql() => builder.Services.AddSingleton<Entities<Cart>>().AddAkka("app", (akka, services) =>
+void AddSql() => builder.Services
+    .AddSingleton<IShop<CartItems>, AkkaShop<OrdinaryCart>>().AddSingleton<Entities<OrdinaryCart>>().AddAkka("app", ConfigureSql);
+
+void ConfigureSql(AkkaConfigurationBuilder akka, IServiceProvider services)
 {
     akka.AddHocon(Common, HoconAddMode.Prepend).WithHostLogging(services.GetRequiredService<ILoggerFactory>());
     UseSql(akka, builder.Setting("database"));
     var sharding = new ShardOptions { StateStoreMode = StateStoreMode.DData };
-    akka.WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), AkkaShop.Extractor, sharding);
+    akka.WithShardRegion<OrdinaryCart>("carts", id => Props.Create(() => new OrdinaryCart(id)), AkkaShop<OrdinaryCart>.Extractor, sharding);
     akka.WithAkkaClusterReadinessCheck();
-});
+}
 
 void UseSql(AkkaConfigurationBuilder akka, string database)
 {
@@ -72,6 +78,6 @@ void UseSql(AkkaConfigurationBuilder akka, string database)
             await connection.OpenAsync();
             await using var takeLock = new NpgsqlCommand("SELECT pg_advisory_lock(1)", connection);
             await takeLock.ExecuteNonQueryAsync();
-            await system.ActorOf(Props.Create(() => new Cart("first"))).Ask<CartItems>(new GetItems(), TimeSpan.FromMinutes(1));
+            await system.ActorOf(Props.Create(() => new OrdinaryCart("first"))).Ask<CartItems>(new GetItems(), TimeSpan.FromMinutes(1));
         });
 }

@@ -17,12 +17,12 @@ internal sealed record ShopSystem(string Name, string Project, bool UsesPostgres
 
     public static ShopSystem Named(string name, string? orleansClone) => name switch
     {
-        "actors" or "actors-resolver" => new(name, "Akka", UsesPostgres: false),
+        "actors" or "actors-ordinary" or "actors-resolver" => new(name, "Akka", UsesPostgres: false),
         "akka-sql" => new(name, "Akka", UsesPostgres: true),
         "orleans" => new(name, "Orleans", UsesPostgres: true) { Scripts = OrleansScripts(orleansClone) },
         _ when Path.IsPathRooted(name) => new(Path.GetFileName(name), "Akka", UsesPostgres: false) { Folder = name },
         _ => throw new BenchmarkException(
-            $"--systems: '{name}' is not a system: write actors, actors-resolver, akka-sql, orleans, or the full path of a build"),
+            $"--systems: '{name}' is no system: write actors, actors-ordinary, actors-resolver, akka-sql, orleans, or a build's full path"),
     };
 
     public void Build()

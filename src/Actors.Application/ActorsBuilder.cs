@@ -1,5 +1,7 @@
 using System.Data.Common;
 using System.Reflection;
+using Actors.Broadcast;
+using Actors.Delivery;
 using Actors.Durable;
 using Actors.Hosting;
 using Actors.Persistence;
@@ -11,6 +13,7 @@ using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Configuration;
 using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors;
 
@@ -58,7 +61,21 @@ public sealed class ActorsBuilder
     /// <summary>Serves the dashboard and the HTTP API at <c>Http:Port</c>, or 8081 in development. On after both calls.</summary>
     public bool Dashboard { get; set; } = true;
 
+    /// <summary>The codec for a reliable link whose messages and replies are texts, or types with a <see cref="NameAttribute"/>.</summary>
+    public IPayloadCodec NamedTypeCodec => Codec;
+
+    internal NamedCodec Codec { get; } = new();
+
     internal bool IsNewApplication { get; }
+
+    internal bool IsThinClient { get; init; }
+
+    internal Dictionary<string, TopicFeature> Topics { get; } = [];
+
+    internal List<ServiceDescriptor> Services { get; } = [];
+
+    /// <summary>See <see cref="IdTypes.Of"/>.</summary>
+    internal Dictionary<string, Type?> IdTypeByName { get; } = [];
 
     /// <summary>The names of the entities, by their classes.</summary>
     internal Dictionary<Type, string> Entities { get; } = [];
@@ -105,9 +122,28 @@ public sealed class ActorsBuilder
             Durable[name] = new HostedClass(name, durable);
         else if (!typeof(TEntity).IsAssignableTo(typeof(ActorBase)))
             throw new ConfigurationException($"the entity '{name}': {typeof(TEntity).Name} must derive from Entity<TState> or an actor");
+        if (typeof(TEntity).GetInterfaces().FirstOrDefault(each => (RegionClient.NameOfContract(each) ?? name) != name) is { } contract)
+            throw new ConfigurationException($"the entity '{name}' has the contract {contract.Name}: give both the same name");
+        IdTypeByName[name] = IdTypes.Of(typeof(TEntity));
         Shards[name] = shards;
         Features.Add(services => new EntityFeature<TEntity>(services, name, options ?? new ShardOptions(), shards));
         return AddNamedTypes(typeof(TEntity).Assembly);
+    }
+
+    /// <summary>Adds publish and subscribe between all nodes and clients. The services then have <see cref="Topic{TMessage}"/>.</summary>
+    /// <param name="name">The name of its broadcast group. The nodes and the clients all need this call.</param>
+    /// <param name="spec">Null for a uniform total order, with which a listener continues at another node without a gap.</param>
+    /// <exception cref="ConfigurationException">The type or the name is added twice.</exception>
+    public ActorsBuilder AddTopic<TMessage>(string name, BroadcastSpec? spec = null) where TMessage : class
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        var topic = new TopicFeature(name, typeof(TMessage));
+        if (Topics.Values.Any(other => other.Messages == typeof(TMessage)) || !Topics.TryAdd(name, topic))
+            throw new ConfigurationException($"the topic '{name}' appears twice: give each topic its own type and its own name");
+        Services.Add(ServiceDescriptor.Singleton(new Topic<TMessage>(topic, Codec)));
+        var chosen = spec ?? new BroadcastSpec(Reliability.UniformReliable, Ordering.Total);
+        NodeSteps.Add((node, _) => node.AddBroadcastDefaults(name, group => group with { AllNodes = true, Spec = chosen }));
+        return typeof(TMessage).Assembly == typeof(string).Assembly ? this : AddNamedTypes(typeof(TMessage).Assembly);
     }
 
     /// <summary>Runs a projection once in the cluster. The services get the typed group of a state machine.</summary>

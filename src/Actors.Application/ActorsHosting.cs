@@ -31,13 +31,21 @@ public static class ActorsHosting
     public static TBuilder AddActors<TBuilder>(this TBuilder builder, string name, Action<ActorsBuilder>? configure = null)
         where TBuilder : IHostApplicationBuilder
     {
-        ArgumentNullException.ThrowIfNull(builder);
-        ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        if (builder.Services.Any(service => service.ServiceType == typeof(AkkaConfigurationBuilder)))
-            throw new ConfigurationException("AddActors adds a second actor system: beside AddAkka, call AddReplication(configuration)");
-        var declared = new ActorsBuilder(isNewApplication: true).AddNamedTypes(Assembly.GetCallingAssembly());
-        Add(builder.Services.AddAkka(name, _ => { }), builder.Configuration, declared, configure).AddHealthChecks();
-        return builder;
+        return AddSystem(builder, name, new ActorsBuilder(isNewApplication: true).AddNamedTypes(Assembly.GetCallingAssembly()), configure);
+    }
+
+    /// <summary>Makes a front end a thin client: it calls entities and uses topics through the nodes, and joins no Akka cluster.</summary>
+    /// <remarks>It needs only <c>Seeds</c> and <c>Tls</c> in its settings. It knows an entity by an interface with its name.</remarks>
+    /// <param name="builder">The builder of a web application, or of a worker.</param>
+    /// <param name="name">The name that the nodes pass to <see cref="AddActors"/>.</param>
+    /// <param name="configure">Declares the topics.</param>
+    /// <inheritdoc cref="AddActors" path="/exception"/>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static TBuilder AddActorsClient<TBuilder>(this TBuilder builder, string name, Action<ActorsBuilder>? configure = null)
+        where TBuilder : IHostApplicationBuilder
+    {
+        var declared = new ActorsBuilder(isNewApplication: true) { IsThinClient = true };
+        return AddSystem(builder, name, declared.AddNamedTypes(Assembly.GetCallingAssembly()), configure);
     }
 
     /// <summary>
@@ -57,12 +65,24 @@ public static class ActorsHosting
         return Add(services, configuration, declared, configure);
     }
 
+    private static TBuilder AddSystem<TBuilder>(TBuilder builder, string name, ActorsBuilder declared, Action<ActorsBuilder>? configure)
+        where TBuilder : IHostApplicationBuilder
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        if (builder.Services.Any(service => service.ServiceType == typeof(AkkaConfigurationBuilder)))
+            throw new ConfigurationException("AddActors adds a second actor system: beside AddAkka, call AddReplication(configuration)");
+        Add(builder.Services.AddAkka(name, _ => { }), builder.Configuration, declared, configure).AddHealthChecks();
+        return builder;
+    }
+
     private static IServiceCollection Add(
         IServiceCollection services, IConfiguration configuration, ActorsBuilder declared, Action<ActorsBuilder>? configure)
     {
         if (services.Any(service => service.ServiceType == typeof(ActorsBuilder)))
             throw new ConfigurationException("the application is made a node twice: keep one call of AddActors or AddReplication");
         configure?.Invoke(declared);
+        services.Add(declared.Services);
         AkkaCompletion.AddTo(services.AddSingleton(declared).AddSingleton(typeof(Entities<>)));
         services.AddHostedService(provider => new EntityRequests(services, provider));
         if (DesignTimeTools.Current is { } tool)

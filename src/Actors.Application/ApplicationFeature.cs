@@ -26,6 +26,8 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
     private readonly string? _tool = DesignTimeTools.Of(services);
     private readonly bool _needsNames = NeedsNames(declared);
 
+    public ActorsBuilder Declared => declared;
+
     public override IEnumerable<StartStep> Steps =>
         [StartStep.In(NodeStage.Store, CheckRequests), StartStep.In(NodeStage.Active, LogStart)];
 
@@ -35,7 +37,8 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
             akka.AddHocon(PluginsInMemory, HoconAddMode.Prepend);
         if (declared.IsNewApplication)
             akka.AddHocon(Defaults, HoconAddMode.Append).WithHostLogging(_loggers);
-        declared.Assemblies.Declare(akka, declared.Names, writesPlainValues: _needsNames).RequiresNames = declared.RequireNames;
+        declared.Codec.Declared = declared.Assemblies.Declare(akka, declared.Names, writesPlainValues: _needsNames);
+        declared.Codec.Declared.RequiresNames = declared.RequireNames;
         if (declared.RestrictRemoting)
             akka.WithRestrictedRemoting();
     }
@@ -51,7 +54,7 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
     // A client node without an address sends no request, and lacks the serializers of Akka.Remote for texts and numbers.
     private void CheckRequests(ExtendedActorSystem system)
     {
-        if (declared.RestrictRemoting && system.Provider is not LocalActorRefProvider)
+        if (declared.RestrictRemoting && (declared.IsThinClient || system.Provider is not LocalActorRefProvider))
             new MessageCheck(system).RequireNames(declared.Assemblies.Types);
     }
 

@@ -1,5 +1,6 @@
 using Actors.Calls;
 using Actors.Durable;
+using Actors.Gateways;
 using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.Persistence;
@@ -31,9 +32,18 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
     public static NodePlan Plan(ActorsBuilder declared, AkkaConfigurationBuilder akka, IServiceProvider services)
     {
         var planner = new ApplicationPlanner(declared, akka, services);
-        planner.AddNode();
-        planner.AddJournal();
-        planner.AddDeclarations();
+        if (declared.IsThinClient)
+        {
+            planner.AddThinClient();
+        }
+        else
+        {
+            planner.AddNode();
+            planner.AddJournal();
+            planner.AddDeclarations();
+        }
+
+        planner.AddGatewayAndTopics();
         planner._mistakes.ThrowIfAny();
         return planner._plan;
     }
@@ -56,6 +66,25 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
             Add(() => new AkkaSettings(builder => builder.WithBufferedTransport()));
         if (declared.IsNewApplication && HasCluster)
             Add(() => new AkkaSettings(builder => builder.WithAkkaClusterReadinessCheck()));
+    }
+
+    private void AddThinClient()
+    {
+        Add(() => new ApplicationFeature(declared, services));
+        _mistakes.Check(() => _plan = _isTool ? _choice.AddTo(_plan, Config.Empty) : _choice.AddThinClientTo(_plan));
+        if (declared.Features.Count + declared.EffectHandlers.Count + declared.Imports.Count > 0 || declared.Journal is not null)
+            _mistakes.Add("a thin client runs no entities, projections, effects or journal: declare them in AddActors on the nodes");
+    }
+
+    private void AddGatewayAndTopics()
+    {
+        var isClient = _plan.Kind is NodeKind.Client;
+        if (declared.IsThinClient || (isClient && declared.Topics.Count > 0))
+            Add(() => new GatewayClientFeature(declared.IsThinClient));
+        else if (!isClient && !IsTest && declared.Entities.Count + declared.Topics.Count > 0)
+            Add(() => new GatewayFeature(declared));
+        foreach (var topic in declared.Topics.Values)
+            Add(() => topic);
     }
 
     private void AddJournal()

@@ -17,21 +17,21 @@ internal sealed class NamedAssemblies
         typeof(string[]), typeof(Done),
     ];
 
-    private static readonly string Own = typeof(NameAttribute).Assembly.GetName().Name!;
+    private static readonly string?[] Own = [typeof(NameAttribute).Assembly.GetName().Name, typeof(EntityRef).Assembly.GetName().Name];
 
     private readonly HashSet<Assembly> _assemblies = [];
 
     /// <summary>All types of the assemblies.</summary>
     public IEnumerable<Type> Types => _assemblies.SelectMany(TypesOf);
 
-    /// <summary>Adds an assembly, and those that it refers to, as far as they use this package.</summary>
+    /// <summary>Adds an assembly, and those that it refers to, as far as they use this package or that of the contracts.</summary>
     public void Add(Assembly assembly)
     {
         if (!_assemblies.Add(assembly))
             return;
         foreach (var used in assembly.GetReferencedAssemblies().Where(name => !IsFramework(name)).Select(TryLoad).OfType<Assembly>())
         {
-            if (used.GetReferencedAssemblies().Any(name => name.Name == Own))
+            if (used.GetReferencedAssemblies().Any(name => Own.Contains(name.Name)) && !Own.Contains(used.GetName().Name))
                 Add(used);
         }
     }
@@ -40,11 +40,13 @@ internal sealed class NamedAssemblies
     /// <exception cref="ConfigurationException">A name is empty or used twice, or JSON cannot keep a type.</exception>
     public Declarations Declare(AkkaConfigurationBuilder akka, NamedTypeOptions options, bool writesPlainValues)
     {
-        List<(string Name, Type Type)> named = [.. Types.Where(type => type.IsDefined(typeof(NameAttribute), false)).Select(NameOf)];
+        List<(string Name, Type Type)> named = [.. Types.Where(IsNamedValue).Select(NameOf)];
         Type[] bound = [.. named.Select(each => each.Type), .. writesPlainValues ? PlainValues : []];
         akka.WithDeclaredTypes([.. named, .. PlainValues.Select(type => (type.FullName!, type))], bound, options);
         return akka.Setups.OfType<Declarations>().Single();
     }
+
+    private static bool IsNamedValue(Type type) => !type.IsInterface && type.IsDefined(typeof(NameAttribute), inherit: false);
 
     private static (string Name, Type Type) NameOf(Type type)
     {

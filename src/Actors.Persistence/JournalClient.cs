@@ -371,21 +371,24 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     /// <summary>Submits a command, in parts if it is too large for one entry.</summary>
     public async Task<ReadOnlyMemory<byte>> SubmitAsync(ByteWriter command)
     {
+        var isOfEntities = (JournalRequest)command.Written[0] is JournalRequest.CommitEntities;
         if (command.Length > Uploads.PartBytes + 64)
         {
             var parts = await SendPartsAsync(command.Memory).ConfigureAwait(false);
-            var kind = command.Written[0];
             command = Begin(JournalRequest.Assemble);
             parts.Write(command);
-            if ((JournalRequest)kind is JournalRequest.CommitEntities)
-                command.Byte(kind);     // the leader must see that the entry needs a wall time
+            if (isOfEntities)
+                command.Byte((byte)JournalRequest.CommitEntities);     // the leader must see that the entry needs a wall time
         }
 
-        // An election with one slow sync looks like a lost quorum. An unknown outcome would stop the persistent actor.
-        var reply = await AskAsync(left => group.SubmitOwnedAsync(command.Memory, timeout: left, awaitsQuorum: true), isRead: false)
+        // An entity survives a refusal, and its reads must not wait for room on a disk.
+        var reply = await Requests.UntilAnsweredAsync(group, SendAsync, time, patience, isHarmlessTwice: false, awaitsRoom: !isOfEntities)
             .ConfigureAwait(false);
         Batches.SyncsSlowly = reply.SyncsSlowly;
         return reply.Payload;
+
+        // An election with one slow sync looks like a lost quorum. An unknown outcome would stop the persistent actor.
+        Task<GroupReply> SendAsync(TimeSpan left) => group.SubmitOwnedAsync(command.Memory, timeout: left, awaitsQuorum: true);
     }
 
     public async Task<ReadOnlyMemory<byte>> QueryAsync(ByteWriter query) =>

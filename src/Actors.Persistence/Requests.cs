@@ -14,8 +14,11 @@ internal static class Requests
     /// <param name="time">The clock.</param>
     /// <param name="patience">How long the answer may take.</param>
     /// <param name="isHarmlessTwice">True when the request may also be repeated if it was perhaps applied.</param>
+    /// <param name="awaitsRoom">False fails at once on a full disk.</param>
     /// <exception cref="OperationFailedException">The group refused the request, or the time is up.</exception>
-    public static async Task<GroupReply> UntilAnsweredAsync(IReplicatedGroup group, Func<TimeSpan, Task<GroupReply>> ask, TimeProvider time, TimeSpan patience, bool isHarmlessTwice)
+    public static async Task<GroupReply> UntilAnsweredAsync(
+        IReplicatedGroup group, Func<TimeSpan, Task<GroupReply>> ask, TimeProvider time, TimeSpan patience, bool isHarmlessTwice,
+        bool awaitsRoom = true)
     {
         var start = time.GetTimestamp();
         var outcome = Outcome.Unavailable;
@@ -27,7 +30,7 @@ internal static class Requests
                 return reply;
             outcome = reply.Outcome.After(outcome);
             var isOver = time.GetElapsedTime(start) > patience || group is GroupHandle { Ended.IsCancellationRequested: true };
-            if (!reply.Outcome.MayRetry(isIdempotent: isHarmlessTwice) || isOver)
+            if (!reply.Outcome.MayRetry(isIdempotent: isHarmlessTwice) || isOver || (reply.IsDiskFull && !awaitsRoom))
                 throw new OperationFailedException(outcome, $"group '{group.Id}': {reply.Error}");
             await Task.Delay(reply.RetryAfter > Pause ? reply.RetryAfter : Pause, time).ConfigureAwait(false);
         }

@@ -101,6 +101,18 @@ public sealed class SimulatedCluster
         return node;
     }
 
+    /// <summary>Starts a program that calls <c>AddActorsClient</c>. It is not in <see cref="Nodes"/>, and gets no drawn fault.</summary>
+    /// <typeparam name="TFrontEnd">Any type of that program.</typeparam>
+    /// <param name="arguments">For its <c>Main</c>.</param>
+    public SimulatedNode AddFrontEnd<TFrontEnd>(params IReadOnlyList<string> arguments)
+    {
+        var program = typeof(TFrontEnd).Assembly;
+        var node = new SimulatedNode(this, _ever.Count + 1, isClient: true) { FrontEnd = program, Arguments = arguments };
+        _ever.Add(_hasBeenHealthy ? node : throw NotStarted());
+        node.StartIfDown();
+        return node;
+    }
+
     /// <summary>Decommissions a node, and then stops it for good.</summary>
     public async Task RemoveNodeAsync(SimulatedNode node)
     {
@@ -132,7 +144,7 @@ public sealed class SimulatedCluster
     public async Task HealAsync()
     {
         await Faults.Ended;
-        await UntilHealthyAsync(_nodes);
+        await UntilHealthyAsync(_nodes.Concat(_ever.Where(node => node.FrontEnd is not null)));
         Log("all nodes are healthy");
     }
 

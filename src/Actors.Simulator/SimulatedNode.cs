@@ -1,3 +1,4 @@
+using System.Reflection;
 using Actors.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -43,6 +44,12 @@ public sealed class SimulatedNode
 
     /// <summary>As <see cref="SimulatedCluster.Http"/>, for this node alone.</summary>
     public HttpClient Http => field ??= LoadBalancer.ClientFor([this], _cluster.RandomFor($"http {Name}"));
+
+    /// <summary>The program of a front end; null for the application.</summary>
+    internal Assembly? FrontEnd { get; init; }
+
+    /// <summary>They follow those of the cluster.</summary>
+    internal IReadOnlyList<string> Arguments { get; init; } = [];
 
     internal NodeAddress Address { get; }
 

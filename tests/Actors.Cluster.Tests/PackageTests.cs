@@ -24,6 +24,8 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     [InlineData("Actors.Storage.RocksDb", "lib/net10.0/Actors.Storage.RocksDb.xml")]
     [InlineData("Actors.Backups.S3", "lib/net10.0/Actors.Backups.S3.xml")]
     [InlineData("Actors.Application", "lib/net10.0/Actors.Application.xml")]
+    [InlineData("Actors.Aspire.Hosting", "lib/net10.0/Actors.Aspire.Hosting.xml")]
+    [InlineData("Actors.Contracts", "lib/net10.0/Actors.Contracts.xml")]
     [InlineData("Actors.Hosting", "lib/net10.0/Actors.Hosting.xml")]
     [InlineData("Actors.Hosting.Http", "lib/net10.0/Actors.Hosting.Http.xml")]
     [InlineData("Actors.Persistence", "lib/net10.0/Actors.Persistence.xml")]

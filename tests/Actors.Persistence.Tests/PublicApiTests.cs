@@ -9,6 +9,7 @@ public sealed class PublicApiTests
     [Theory]
     [InlineData("Actors.Persistence")]
     [InlineData("Actors.Application")]
+    [InlineData("Actors.Contracts")]
     public void The_public_types_of_a_package_are_the_approved_ones(string package)
     {
         var api = Assembly.Load(package).GeneratePublicApi(new ApiGeneratorOptions { IncludeAssemblyAttributes = false });

@@ -144,6 +144,10 @@ public sealed class VirtualTimeTests
         Simulate.ApplicationAsync<Wallet>(HoldForDaysAsync, Once);
 
     [Fact]
+    public Task Days_pass_until_the_stored_timer_of_a_passivated_entity_fires() =>
+        Simulate.ApplicationAsync<Wallet>(ReserveForDaysAsync, Once with { Arguments = [ApplicationSwarm.Shape] });
+
+    [Fact]
     public Task A_worker_with_its_own_Akka_and_a_client_node_reach_a_deadline_through_a_restart() =>
         Simulate.ApplicationAsync<Wallet>(WorkerAsync, Once with { Arguments = ["--Shape=worker"] });
 
@@ -177,6 +181,22 @@ public sealed class VirtualTimeTests
 
         Assert.Equal("done", await cluster.Http.GetStringAsync("/holds/long"));
         Assert.All(cluster.Nodes, node => Assert.Equal(1, node.Starts));
+    }
+
+    private static async Task ReserveForDaysAsync(SimulatedCluster cluster)
+    {
+        cluster.ConfigureServices = services => services.AddSingleton(new Witness(cluster.Log));
+        await cluster.StartAsync(faults: 0);
+        await AskAsync(new Reserve(1, 2 * (int)TimeSpan.MillisecondsPerDay));
+
+        await Task.Delay(TimeSpan.FromDays(1));
+        Assert.Single((await AskAsync(new GetEntries())).Numbers);
+        await Task.Delay(TimeSpan.FromDays(1, minutes: 1));
+
+        Assert.Equal(2, (await AskAsync(new GetEntries())).Numbers.Length);
+
+        Task<Entries> AskAsync(IRequest<Entries> request) =>
+            cluster.Nodes[0].CallAsync(all => all.GetRequiredService<Entities<Show>>()["noon"].Ask(request));
     }
 
     private static async Task WorkerAsync(SimulatedCluster cluster)

@@ -16,6 +16,21 @@ internal enum FrameKind
 
     /// <summary>It is answered on the same connection.</summary>
     Ping = 6,
+
+    /// <summary>This and the next kinds are between a client and its gateway. The payload is a <c>GatewayOffer</c>.</summary>
+    Offer = 7,
+
+    /// <summary>Its empty reply shows that the entity has the message.</summary>
+    Tell = 8,
+
+    /// <summary>The manifest names the projection.</summary>
+    AwaitProjection = 9,
+
+    /// <summary>The region names the topic.</summary>
+    Publish = 10,
+
+    /// <summary>Asks for the messages of a topic after the cursor in the sequence.</summary>
+    Fetch = 11,
 }
 
 /// <summary>One message of the direct calls, in numbered fields.</summary>
@@ -41,9 +56,7 @@ internal sealed class CallFrame
         Reason = 13,
         IsOverload = 14,
         NodeUid = 15,
-
-        /// <summary>Reserved for a caller outside the Akka cluster.</summary>
-        Client = 17,
+        Timeout = 16,
     }
 
     public FrameKind Kind { get; set; }
@@ -83,6 +96,9 @@ internal sealed class CallFrame
     /// <summary>Of the process that sends a greeting or a detour.</summary>
     public long NodeUid { get; set; }
 
+    /// <summary>How many milliseconds a client still waits.</summary>
+    public long Timeout { get; set; }
+
     /// <summary>A request or a reply has at most so many bytes.</summary>
     public int MaxLength => NumberBytes + Payload.Length + Region.Length + Sender.Length + TraceParent.Length
         + Encoding.UTF8.GetByteCount(Entity) + Encoding.UTF8.GetByteCount(Manifest);
@@ -109,6 +125,7 @@ internal sealed class CallFrame
                 case Field.TraceParent: frame.TraceParent = field.Text(); break;
                 case Field.Reason: frame.Reason = field.Text(); break;
                 case Field.IsOverload: frame.IsOverload = field.Bool(); break;
+                case Field.Timeout: frame.Timeout = field.Int64(); break;
                 case Field.NodeUid: frame.NodeUid = field.Int64(); break;
             }
         }
@@ -135,6 +152,7 @@ internal sealed class CallFrame
         Write(fields, Field.Reason, Reason);
         Write(fields, Field.IsOverload, IsOverload ? 1 : 0);
         Write(fields, Field.NodeUid, NodeUid);
+        Write(fields, Field.Timeout, Timeout);
         return bytes;
     }
 

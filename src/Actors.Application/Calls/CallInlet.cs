@@ -24,11 +24,8 @@ internal sealed class CallInlet(CallNode node, CallPeers peers) : MinimalActorRe
             case FrameKind.Request:
                 OnRequest(from, frame);
                 break;
-            case FrameKind.Reply:
+            case FrameKind.Reply or FrameKind.Refusal:
                 OnReply(frame);
-                break;
-            case FrameKind.Refusal:
-                node.Table.Find(frame.Call, frame.IsForwarded)?.Tell(new CallRefusal(frame.Reason, frame.IsOverload), ActorRefs.NoSender);
                 break;
             case FrameKind.Barrier:
                 lock (from.Receiving)
@@ -59,11 +56,10 @@ internal sealed class CallInlet(CallNode node, CallPeers peers) : MinimalActorRe
 
     private void OnReply(CallFrame frame)
     {
-        if (node.Payloads.Read(frame, out var reply) is { } failure)
-            reply = new Status.Failure(failure);
+        var reply = node.Payloads.ReadAnswer(frame);
         if (node.Table.Find(frame.Call, frame.IsForwarded) is { } call)
             call.Tell(reply, ActorRefs.NoSender);
-        else if (reply is not null)
+        else if (reply is not (null or CallRefusal))
             Provider.DeadLetters.Tell(reply, ActorRefs.NoSender);
     }
 

@@ -1,5 +1,6 @@
 using System.Runtime.Serialization;
 using Actors.Hosting;
+using Actors.Persistence;
 using Akka.Actor;
 using Akka.Serialization;
 
@@ -12,7 +13,7 @@ internal sealed class CallPayloads(ExtendedActorSystem system)
     private const int DetourBytes = 140;
 
     private readonly long _maxBytes = (system.Settings.Config.GetByteSize(MessageCheck.FrameSize) ?? 0)
-        - DetourBytes - (2 * system.Name.Length) - system.Provider.DefaultAddress.Host.Length;
+        - DetourBytes - (2 * system.Name.Length) - (system.Provider.DefaultAddress.Host?.Length ?? 0);
 
     public static (int Serializer, string Manifest, byte[] Payload) Serialize(ExtendedActorSystem system, object? message)
     {
@@ -27,17 +28,41 @@ internal sealed class CallPayloads(ExtendedActorSystem system)
         static state => state.Serialization.Deserialize(state.payload, state.serializer, state.manifest));
 
     /// <summary>Returns the reason when the message cannot travel; usually null.</summary>
-    public SerializationException? Write(CallFrame frame, object? message, Address to)
+    public SerializationException? Write(CallFrame frame, object? message, Address? to = null)
     {
         try
         {
             (frame.Serializer, frame.Manifest, frame.Payload) = Serialize(system, message);
-            return frame.MaxLength + to.Host.Length > _maxBytes ? MessageCheck.TooLarge(message, frame.Payload.Length) : null;
+            return frame.MaxLength + (to?.Host.Length ?? 0) > _maxBytes ? MessageCheck.TooLarge(message, frame.Payload.Length) : null;
         }
         catch (Exception e) when (e is not OutOfMemoryException)     // the application's serializers run here
         {
             return new SerializationException(PortableReplies.MessageOf(e));
         }
+    }
+
+    /// <summary>Makes a frame the reply or the refusal of its call.</summary>
+    public void WriteAnswer(CallFrame frame, object? message, Address? to = null)
+    {
+        if (message is CallRefusal refusal)
+        {
+            frame.Kind = FrameKind.Refusal;
+            frame.Reason = refusal.Reason;
+            frame.IsOverload = refusal.IsOverload;
+        }
+        else if (Write(frame, message, to) is { } failure)
+        {
+            var unsent = new SerializationException($"the entity has run the request, but its reply is not sent: {failure.Message}");
+            Write(frame, new Status.Failure(unsent), to);
+        }
+    }
+
+    /// <summary>The message for the call of a reply or a refusal.</summary>
+    public object? ReadAnswer(CallFrame frame)
+    {
+        if (frame.Kind is FrameKind.Refusal)
+            return new CallRefusal(frame.Reason, frame.IsOverload);
+        return Read(frame, out var reply) is { } failure ? new Status.Failure(failure) : reply;
     }
 
     /// <summary>Returns the reason when this node cannot read the message; usually null.</summary>

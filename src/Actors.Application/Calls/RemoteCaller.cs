@@ -28,18 +28,7 @@ internal sealed class RemoteCaller(CallNode node, CallRoute route, CallFrame req
     protected override void TellInternal(object message, IActorRef sender)
     {
         var frame = new CallFrame { Kind = FrameKind.Reply, Call = Number, IsForwarded = IsForwarded };
-        if (message is CallRefusal refusal)
-        {
-            frame.Kind = FrameKind.Refusal;
-            frame.Reason = refusal.Reason;
-            frame.IsOverload = refusal.IsOverload;
-        }
-        else if (node.Payloads.Write(frame, message, route.Address) is { } failure)
-        {
-            var unsent = new SerializationException($"the entity has run the request, but its reply is not sent: {failure.Message}");
-            node.Payloads.Write(frame, new Status.Failure(unsent), route.Address);
-        }
-
+        node.Payloads.WriteAnswer(frame, message, route.Address);
         route.SendAnswer(frame);
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Globalization;
 using System.Reflection;
@@ -24,15 +25,27 @@ namespace Actors.Durable;
 /// <param name="callers">The entities that wait for this one.</param>
 internal sealed class CallOrigin(string entity, RequestId request, IReadOnlyList<string> callers)
 {
+    /// <summary>A request must fit a frame. The timeout ends a cycle that stays hidden among more.</summary>
+    private const int MaxWaiters = 16;
+
+    private ImmutableHashSet<string> _waiters = [];
     private ConcurrentDictionary<RequestId, int>? _asked;
 
-    /// <exception cref="InvalidOperationException">The target waits for this entity.</exception>
+    /// <summary>Notes a request of other entities that waits behind this handler. Repetitions carry that news around a cycle.</summary>
+    public void AddWaiters(IReadOnlyList<string> waiters) => ImmutableInterlocked.Update(ref _waiters, known => known.Union(waiters));
+
+    /// <summary>The entities that wait for the target if this handler asks it. This entity is the last.</summary>
+    /// <exception cref="InvalidOperationException">The target is one of them.</exception>
     public List<string> CallersOf(string target)
     {
-        List<string> all = [.. callers, entity];
-        return all.Contains(target)
-            ? throw new InvalidOperationException($"a cycle of asks: {string.Join(" asks ", all)} asks {target}: use Send for one of them")
-            : all;
+        List<string> chain = [.. callers, entity];
+        if (chain.Contains(target))
+            throw Cycle($"{string.Join(" asks ", chain)} asks {target}");
+        return _waiters.Contains(target)
+            ? throw Cycle($"{entity} asks {target}, which waits for {entity}")
+            : [.. _waiters.Except(chain).Take(MaxWaiters), .. chain];
+
+        static InvalidOperationException Cycle(string text) => new($"a cycle of asks: {text}: use Send for one of them");
     }
 
     /// <summary>Equal asks are numbered apart from all others, because parallel tasks may ask in any order.</summary>

@@ -31,6 +31,9 @@ internal sealed class DurableCall<TReply>(CallTable table, MessageCheck check, s
     /// <summary>True for <c>AskRepeating</c>.</summary>
     public required bool MayArriveTwice { get; init; }
 
+    /// <summary>Null unless a handler asks.</summary>
+    public CallOrigin? Origin { get; init; }
+
     // A new call has a new id.
     protected override bool IsSafeToCallAgain => MayArriveTwice || Envelope.Message is EntityRequest { Id.IsToken: true };
 
@@ -38,21 +41,16 @@ internal sealed class DurableCall<TReply>(CallTable table, MessageCheck check, s
 
     private string Target => EntityType.NameOf(ClassName, Envelope.EntityId);
 
-    // Two requests may each hold one entity of a cycle.
-    protected override string UnansweredText(string reason) => Envelope.Message is EntityRequest { Callers: [.., var caller] }
-        ? $"{base.UnansweredText(reason)}; it may wait for its caller {caller} in a cycle of asks"
-        : base.UnansweredText(reason);
-
     protected override object? NextAttempt()
     {
-        lock (_lock)
+        try
         {
-            if (_isDecided || !Repeats)
-                return null;
-            _attempts++;
-            return Envelope.Message is EntityRequest first
-                ? new ShardingEnvelope(Envelope.EntityId, first with { NeedsReceipt = true })
-                : Envelope;
+            return Repetition(Origin?.CallersOf(Target));
+        }
+        catch (InvalidOperationException cycle)
+        {
+            Fail(cycle);
+            return null;
         }
     }
 
@@ -75,6 +73,19 @@ internal sealed class DurableCall<TReply>(CallTable table, MessageCheck check, s
             default:
                 base.TellInternal(message, sender);
                 break;
+        }
+    }
+
+    private ShardingEnvelope? Repetition(List<string>? callers)
+    {
+        lock (_lock)
+        {
+            if (_isDecided || !Repeats)
+                return null;
+            _attempts++;
+            return Envelope.Message is EntityRequest first
+                ? new ShardingEnvelope(Envelope.EntityId, first with { NeedsReceipt = true, Callers = callers })
+                : Envelope;
         }
     }
 

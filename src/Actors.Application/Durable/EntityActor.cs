@@ -45,6 +45,8 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
                 Finish(finished.Message, finished.Answer);
                 break;
             case not null when IsBusy:
+                if (message is EntityRequest { Callers: { } waiters })
+                    entity.Origin?.AddWaiters(waiters);
                 Stash.Stash();
                 break;
             default:

@@ -57,7 +57,7 @@ internal sealed class EntityHost : IExtension
         Stored = new PayloadCodec(system, new PluginSettings(config).SerializerOf(plugin, config.GetConfig(plugin)));
         Events = new EventDecoder(system, plugin);
         Recoveries = new SemaphoreSlim(system.Settings.Config.GetInt("akka.persistence.max-concurrent-recoveries"));
-        ChecksMutations = new MessageCheck(system).IsOnSingleNode;
+        ChecksMutations = new MessageCheck(system).IsOnSingleNode || !NodePlatform.Of(system).HasSockets;
         Log = Logging.GetLogger(system, typeof(EntityRef));
         _adapters = persistence.AdaptersFor(ImportFeature.OwnerOfAdapters(system, plugin));
     }

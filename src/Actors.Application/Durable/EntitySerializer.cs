@@ -23,7 +23,9 @@ namespace Actors.Durable;
 /// <summary>Sends an <see cref="EntityMessage"/>. Nodes with ordinary actors have it too, so that they can refuse one.</summary>
 internal sealed class EntitySerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    public override int Identifier => 1651;
+    public const int Id = 1651;
+
+    public override int Identifier => Id;
 
     public static void AddTo(AkkaConfigurationBuilder akka) =>
         akka.WithCustomSerializer("actors-entities", [typeof(EntityMessage)], system => new EntitySerializer(system));

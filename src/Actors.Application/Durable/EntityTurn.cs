@@ -71,7 +71,8 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
         try
         {
             Mutations?.Note(_entity.Value);
-            var reply = await EntityClass.Of(_entity.GetType()).HandlerOf(message)(_entity, message).ConfigureAwait(false);
+            var handler = EntityClass.Of(_entity.GetType()).HandlerOf(message)(_entity, message);
+            var reply = await (handler.IsCompleted || Debugger.IsAttached ? handler : LimitAsync(handler.AsTask())).ConfigureAwait(false);
             _failedApply?.Throw();
             Mutations?.RequireUnchanged(_entity.Value);
             return reply;
@@ -145,6 +146,14 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
     {
         if (text is null || Encoding.UTF8.GetByteCount(text) > KeyValueLimits.MaxKeyBytes)
             throw new CommandRejectedException($"the {what} must be a text of at most {KeyValueLimits.MaxKeyBytes} bytes");
+    }
+
+    private async ValueTask<object?> LimitAsync(Task<object?> handler)
+    {
+        await ((Task)handler).WaitAsync(_entity.TimeLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return handler.IsCompleted
+            ? await handler.ConfigureAwait(false)
+            : throw new TimeoutException($"it has not ended within its HandlerTimeout of {_entity.TimeLimit}: use an effect for slow work");
     }
 
     private Lock.Scope Enter()

@@ -136,8 +136,12 @@ internal sealed class InboxRunner
             var origin = new CallOrigin(_entity.Name, new RequestId(item.Row.Time, (ulong)item.Number), callers: []);
             var time = DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(item.Row.Time, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
             var decision = await _entity.DecideAsync(message, origin, time, meter.Span, hasCaller: false).ConfigureAwait(false);
-            if (TransientFailures.Include(decision.Failure))
+            if (decision.Failure is { } failure && TransientFailures.Include(failure))
+            {
+                Warn($"its {item.Parcel.Describe()}", failure);
                 return false;
+            }
+
             decision.Changes.Commit.Trace = meter.Next;
             if (await TryCommitAsync(item, decision).ConfigureAwait(false))
                 outcome = decision.Answer.Kind;

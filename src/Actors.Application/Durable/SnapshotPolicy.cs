@@ -31,6 +31,7 @@ internal sealed class SnapshotPolicy(EntityHost host, DurableEntity entity)
 
     private long _events;
     private long _interval;
+    private bool _hasRecovered;
 
     public bool IsOverdue { get; set; }
 
@@ -39,7 +40,10 @@ internal sealed class SnapshotPolicy(EntityHost host, DurableEntity entity)
         var content = start.Snapshot?.Content ?? default;
         _events = recovery.Replayed;
         _interval = recovery.IsConverted ? 0 : IntervalFor((long)content.Parts * Uploads.PartBytes);
-        IsOverdue = _events >= Math.Max(LongReplay, _interval);
+
+        // A refused commit causes another replay, so only the first one asks for a commit.
+        IsOverdue = !_hasRecovered && _events >= Math.Max(LongReplay, _interval);
+        _hasRecovered = true;
     }
 
     /// <summary>Usually null.</summary>

@@ -7,6 +7,7 @@ using System.Text;
 using Actors.Hosting;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
+using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Timing;
@@ -46,6 +47,9 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, DurableE
 
     public SnapshotPolicy Snapshots { get; } = new(host, entity);
 
+    /// <summary>That of the handler which runs, or has run last.</summary>
+    public CallOrigin? Origin { get; private set; }
+
     /// <summary>False while the object may differ from the journal. The next three properties need a load.</summary>
     public bool IsLoaded { get; private set; }
 
@@ -82,6 +86,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, DurableE
     public async ValueTask<Decision> DecideAsync(object message, CallOrigin origin, DateTimeOffset time, Activity? span, bool hasCaller)
     {
         var changes = NewCommit(span);
+        Origin = origin;
         try
         {
             var turn = new EntityTurn(entity, changes) { WallTime = time, Mutations = _mutations, Origin = origin };
@@ -95,7 +100,8 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, DurableE
             Undo();
             if (e is CommandRejectedException or OperationFailedException { Outcome: Outcome.Failed })
                 return new Decision(EntityAnswer.Of(AnswerKind.Refused, PortableReplies.MessageOf(e)), changes, e);
-            host.Log.Error(e, "{0} has failed in its handler of {1}, and stores nothing of it", Name, message.GetType().Name);
+            if (hasCaller || !TransientFailures.Include(e))
+                host.Log.Error(e, "{0} has failed in its handler of {1}, and stores nothing of it", Name, message.GetType().Name);
             return new Decision(EntityAnswer.Of(AnswerKind.Threw, EntityFailure.OfHandler(e).Reason), changes, e);
         }
     }

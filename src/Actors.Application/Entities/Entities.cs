@@ -5,13 +5,11 @@ using Akka.Actor;
 namespace Actors;
 
 /// <summary>The entities of one type, wherever they run in the cluster. Ask the services for it.</summary>
-/// <typeparam name="TEntity">The class of <see cref="ActorsBuilder.AddEntity"/>.</typeparam>
+/// <typeparam name="TEntity">The class of <see cref="ActorsBuilder.AddEntity"/>, or an interface with the name from there.</typeparam>
 /// <param name="system">The application's actor system.</param>
 public sealed class Entities<TEntity>(ActorSystem system) where TEntity : class
 {
-    private readonly RegionClient _client = RegionClient.Of<TEntity>(system);
-    private readonly string _className = typeof(TEntity).Name;
-    private readonly Type? _idType = IdTypes.Of(typeof(TEntity));
+    private readonly RegionClient _client = RegionClient.Of(system, typeof(TEntity));
 
     /// <summary>The shard region, for Akka's own messages such as <c>GetShardRegionState</c>.</summary>
     /// <exception cref="InvalidOperationException">Akka has not started yet.</exception>
@@ -20,7 +18,7 @@ public sealed class Entities<TEntity>(ActorSystem system) where TEntity : class
     /// <summary>The entity with an id. Its first message starts it.</summary>
     /// <exception cref="ArgumentException">The id is empty, is no valid Unicode, or has the wrong type.</exception>
     /// <exception cref="OperationFailedException">The id has more than 512 bytes.</exception>
-    public EntityRef this[string id] => new(IdTypes.Normalize(_className, _idType, id), _client);
+    public EntityRef this[string id] => new(_client.Normalize(id), _client);
 
     /// <inheritdoc cref="this[string]"/>
     [SuppressMessage("Design", "CA1043:Use integral or string argument for indexers", Justification = "Many ids are of this type.")]

@@ -11,17 +11,22 @@ internal sealed class EntityRequests(IServiceCollection registered, IServiceProv
 {
     public Task StartedAsync(CancellationToken cancellationToken)
     {
+        var declared = services.GetRequiredService<ActorsBuilder>();
         var regions = services.GetRequiredService<ActorRegistry>().ToDictionary();
 
         // A node without an entity's role has only a proxy, with another name, and never calls the constructor.
-        var entities = services.GetRequiredService<ActorsBuilder>().Entities
+        var entities = declared.Entities
             .Where(entity => regions.GetValueOrDefault(entity.Key)?.Path.Name == Uri.EscapeDataString(entity.Value));
         var ofEntities = entities.SelectMany(entity => entity.Key.GetConstructors()).SelectMany(constructor => constructor.GetParameters());
         foreach (var parameter in new ServiceRequests(registered, services).Parameters.Concat(ofEntities))
         {
             var isOurs = parameter.ParameterType is { IsGenericType: true, ContainsGenericParameters: false } type
                 && type.GetGenericTypeDefinition() == typeof(Entities<>);
-            if (isOurs && parameter.ParameterType.GenericTypeArguments is [var entity] && !regions.ContainsKey(entity))
+            if (!isOurs || parameter.ParameterType.GenericTypeArguments is not [var entity])
+                continue;
+            if (declared.IsThinClient && RegionClient.NameOfContract(entity) is null)
+                throw new ConfigurationException($"{ServiceRequests.TextOf(parameter)}: use an interface with the entity's [Name]");
+            if (!declared.IsThinClient && !regions.ContainsKey(RegionClient.ClassOf(entity, declared)))
                 throw new ConfigurationException($"{ServiceRequests.TextOf(parameter)}: call AddEntity<{entity.Name}>(name)");
         }
 

@@ -1,5 +1,9 @@
+using System.Reflection;
 using System.Text;
+using Actors.Calls;
 using Actors.Durable;
+using Actors.Gateways;
+using Actors.Hosting;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Projections;
@@ -21,22 +25,53 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
     private readonly MessageCheck _check = new(system);
     private readonly EntityClass? _durable = EntityClass.Find(type);
     private readonly string _entity = type.Name;
+    private readonly Type? _idType = IdTypes.Of(type);
 
-    public TimeSpan DefaultTimeout { get; } = system.Settings.AskTimeout > TimeSpan.Zero ? system.Settings.AskTimeout : AskRepeater.Window;
+    public TimeSpan DefaultTimeout { get; } = TimeoutOf(system);
 
     public IActorRef Region => region.IsCompletedSuccessfully ? region.Result : throw NotStarted();
 
     private CallTable Calls => field ??= CallTable.Of(system);
 
-    private EntityHost Host => field ??= EntityHost.Of(system);
-
     private ILoggingAdapter Log => field ??= Logging.GetLogger(system, typeof(EntityRef));
 
-    public static RegionClient Of<TEntity>(ActorSystem system) =>
-        new(system, typeof(TEntity), ActorRegistry.For(system).GetAsync<TEntity>());
+    /// <summary>Null on a member.</summary>
+    private GatewayRef? Gateway => region.IsCompletedSuccessfully ? region.Result as GatewayRef : null;
+
+    private MessageCodec Codec => field ??= new MessageCodec((ExtendedActorSystem)system);
+
+    public static TimeSpan TimeoutOf(ActorSystem system) =>
+        system.Settings.AskTimeout > TimeSpan.Zero ? system.Settings.AskTimeout : AskRepeater.Window;
+
+    /// <summary>Null unless the type is an interface that stands for entities.</summary>
+    public static string? NameOfContract(Type type) => type.IsInterface ? type.GetCustomAttribute<NameAttribute>()?.Name : null;
+
+    /// <summary>The class behind a contract on this node, or else the type itself.</summary>
+    public static Type ClassOf(Type type, ActorsBuilder? declared) =>
+        declared?.Entities.FirstOrDefault(entity => entity.Value == NameOfContract(type)).Key ?? type;
+
+    /// <param name="type">The class of the entities, or their contract.</param>
+    public static RegionClient Of(ActorSystem system, Type type)
+    {
+        var declared = NodePlan.Of(system).Find<ApplicationFeature>()?.Declared;
+        if (declared is { IsThinClient: true } && NameOfContract(type) is { } name)
+            return new(system, type, Task.FromResult<IActorRef>(new GatewayRef(GatewayRouter.Of(system), new GatewayTarget(name))));
+        var entity = ClassOf(type, declared);
+        return new(system, entity, ActorRegistry.For(system).GetAsync(entity));
+    }
+
+    /// <inheritdoc cref="IdTypes.Normalize"/>
+    public string Normalize(string id) => IdTypes.Normalize(_entity, _idType, id);
 
     public void Tell(string id, object message)
     {
+        ArgumentNullException.ThrowIfNull(message);
+        if (Gateway is { } gateway)
+        {
+            _ = WarnOfLossAsync(gateway.OperateAsync(gateway.FrameOf(FrameKind.Tell, id, message), DefaultTimeout, CancellationToken.None));
+            return;
+        }
+
         _ = _durable?.HandlerOf(message);
         if (_durable is not null && EntityTurn.Current is not null)
             throw new InvalidOperationException($"a Tell from a handler is no part of its write: use Send<{_entity}>");
@@ -46,9 +81,18 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
         Region.Tell(Envelope(id, message), sender);
     }
 
-    public Task WaitForProjectionAsync(string id, string name, TimeSpan? timeout, CancellationToken cancellation) => _durable is null
-        ? throw new NotSupportedException($"only {_entity} knows its persistence id: use ActorSystem.WaitForProjectionAsync")
-        : system.WaitForProjectionAsync(name, Host.ClassOf(type).PersistenceIdOf(id), timeout, cancellation);
+    public Task WaitForProjectionAsync(string id, string name, TimeSpan? timeout, CancellationToken cancellation)
+    {
+        if (Gateway is { } gateway)
+        {
+            var frame = new CallFrame { Kind = FrameKind.AwaitProjection, Entity = id, Manifest = name };
+            return gateway.OperateAsync(frame, timeout ?? DefaultTimeout, cancellation);
+        }
+
+        return _durable is null
+            ? throw new NotSupportedException($"only {_entity} knows its persistence id: use ActorSystem.WaitForProjectionAsync")
+            : system.WaitForProjectionAsync(name, EntityHost.Of(system).ClassOf(type).PersistenceIdOf(id), timeout, cancellation);
+    }
 
     // Not async, because each state machine costs a read a few percent.
     public Task<TReply> AskAsync<TReply>(string id, object request, AskMode mode, TimeSpan timeout, CancellationToken cancellation)
@@ -63,7 +107,8 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
                 timeout = Timeout.InfiniteTimeSpan;     // as with Akka's Ask
             if (timeout != Timeout.InfiniteTimeSpan)
                 ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
-            var call = _durable is null ? OrdinaryCall<TReply>(id, request, mode) : DurableCall<TReply>(id, request, mode);
+            var isOrdinary = _durable is null && Gateway is null;       // a gateway says which kind it has
+            var call = isOrdinary ? OrdinaryCall<TReply>(id, request, mode) : DurableCall<TReply>(id, request, mode);
             return call.RunAsync(timeout, cancellation);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
@@ -86,14 +131,22 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
         return await AskAsync<TReply>(id, request, mode, timeout, stop).ConfigureAwait(false);
     }
 
+    private async Task WarnOfLossAsync(Task tell)
+    {
+        await tell.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (tell.Exception?.InnerException is { } failure)
+            Log.Warning("a Tell to {0} may be lost: {1}", _entity, failure.Message);
+    }
+
     private EntityCall<TReply> OrdinaryCall<TReply>(string id, object request, AskMode mode) => string.IsNullOrEmpty(mode.Token)
         ? new(Calls, _check, _entity) { Recipient = Region, Request = Envelope(id, request), Repeats = mode.MayArriveTwice }
         : throw new NotSupportedException($"{_entity} is an ordinary actor, and takes no token: derive it from Entity<TState>");
 
     private DurableCall<TReply> DurableCall<TReply>(string id, object request, AskMode mode)
     {
-        _ = _durable!.HandlerOf(request);
-        var first = new EntityRequest { Id = RequestId.New(), Payload = Host.Messages.Write(request) };
+        ArgumentNullException.ThrowIfNull(request);
+        _ = _durable?.HandlerOf(request);
+        var first = new EntityRequest { Id = RequestId.New(), Payload = Codec.Write(request) };
         if (EntityTurn.Current?.Origin is { } origin)
         {
             var target = EntityType.NameOf(_entity, id);
@@ -107,12 +160,13 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
             first.NeedsReceipt = true;
         }
 
-        var call = new DurableCall<TReply>(Calls, _check, _entity, Host.Messages, request)
+        var call = new DurableCall<TReply>(Calls, _check, _entity, Codec, request)
         {
             Recipient = Region,
             Request = new ShardingEnvelope(id, first),
             Repeats = true,
             MayArriveTwice = mode.MayArriveTwice,
+            Origin = EntityTurn.Current?.Origin,
         };
         first.TraceParent = call.TraceParent;       // Akka.Remote has no field for it
         return call;

@@ -36,7 +36,9 @@ internal sealed class ClientConnections(ExtendedActorSystem system) : IExtension
     /// <summary>Takes a connection, and returns its reader. It replaces an earlier one of the same client node.</summary>
     public IHandleEventListener Add(string id, AssociationHandle handle)
     {
-        var connection = new Connection(this, id, handle, system.Log);
+        var wantsGateway = _receivers is not null && id.StartsWith(GatewayPort.ClientMark, StringComparison.Ordinal);
+        var gateway = wantsGateway ? GatewayPort.Of(system).Open?.Invoke(handle) : null;
+        var connection = new Connection(this, id, handle, system.Log) { Gateway = gateway };
         while (!_open.TryAdd(id, connection))
             _open.GetValueOrDefault(id)?.Close();
         if (_receivers is null)
@@ -60,6 +62,8 @@ internal sealed class ClientConnections(ExtendedActorSystem system) : IExtension
 
         public AssociationHandle Handle => handle;
 
+        public IGatewayEnd? Gateway { get; init; }
+
         public int Silence { get; set; }
 
         public void Notify(IHandleEvent ev)
@@ -69,6 +73,8 @@ internal sealed class ClientConnections(ExtendedActorSystem system) : IExtension
                 Silence = 0;
                 if (ev is not InboundPayload frame)
                     Close();
+                else if (!_isClosed && GatewayPort.TryUnwrap(frame.Payload, out var call))
+                    Gateway?.Receive(call);
                 else if (!_isClosed)
                     ClientFrames.Deliver(frame.Payload, all._receivers!);
             }
@@ -82,6 +88,7 @@ internal sealed class ClientConnections(ExtendedActorSystem system) : IExtension
         public void Close()
         {
             _isClosed = true;
+            Gateway?.OnClosed();
             if (all._open.TryRemove(KeyValuePair.Create(id, this)))
                 handle.Disassociate("the client node has gone", NoLogger.Instance);
         }

@@ -15,8 +15,8 @@ internal sealed class ClientPeers : IPeers, IClosedPeers, INodeNetwork
     /// <summary>After the end of a connection, messages to its address are lost for so long.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    private readonly string _id =
-        ClientFrames.FetchesParts + RandomNumberGenerator.GetHexString(ClientFrames.IdLength - 1, lowercase: true);
+    private readonly string _id;
+    private readonly GatewayPort _gateways;
     private readonly ConcurrentDictionary<(NodeAddress Address, string Id), NodeConnection> _connections = [];
     private readonly ConcurrentDictionary<NodeId, (string Address, IActorRef Door)> _nodes = [];
     private readonly IActorRefProvider _provider;
@@ -32,6 +32,9 @@ internal sealed class ClientPeers : IPeers, IClosedPeers, INodeNetwork
     {
         (_provider, _receivers, _tls, _jobs) = (system.Provider, new Senders(system, null), tls, jobs);
         _platform = NodePlatform.Of(system);
+        _gateways = GatewayPort.Of(system);
+        var mark = _gateways.Open is null ? ClientFrames.FetchesParts : GatewayPort.ClientMark;
+        _id = mark + RandomNumberGenerator.GetHexString(ClientFrames.IdLength - mark.Length, lowercase: true);
         jobs.Repeat("close the connections to silent nodes", TimeSpan.FromSeconds(1), _ =>
         {
             foreach (var connection in _connections.Values)
@@ -95,7 +98,7 @@ internal sealed class ClientPeers : IPeers, IClosedPeers, INodeNetwork
 
     private NodeConnection Open(NodeAddress address, string id)
     {
-        var fresh = new NodeConnection(address, ClientFrames.First(id), _receivers);
+        var fresh = new NodeConnection(address, ClientFrames.First(id), _receivers) { OpenGateway = _gateways.Open };
         var connection = _connections.GetOrAdd((address, id), fresh);
         if (connection == fresh)
             _jobs.Start($"talk to {address}", stop => Task.Run(() => KeepAsync(address, id, fresh, stop), stop));

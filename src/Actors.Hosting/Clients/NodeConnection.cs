@@ -23,8 +23,12 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
     private readonly List<ByteString> _early = [first];     // also the lock
     private readonly TaskCompletionSource<string> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile AssociationHandle? _open;
+    private IGatewayEnd? _gateway;
     private int _silence;
     private int _earlyBytes;
+
+    /// <inheritdoc cref="GatewayPort.Open"/>
+    public Func<AssociationHandle, IGatewayEnd>? OpenGateway { get; init; }
 
     public bool HasAnswered { get; private set; }
 
@@ -38,6 +42,7 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
         await ended.CancelAsync().ConfigureAwait(false);
         await opening.ConfigureAwait(false);
         _open?.Disassociate(why, NoLogger.Instance);
+        Gateway()?.OnClosed();
         return why;
     }
 
@@ -73,7 +78,10 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
         try
         {
             (_silence, HasAnswered) = (0, true);
-            ClientFrames.Deliver(frame.Payload, receivers);
+            if (GatewayPort.TryUnwrap(frame.Payload, out var answer))
+                Gateway()?.Receive(answer);
+            else
+                ClientFrames.Deliver(frame.Payload, receivers);
         }
         catch (MalformedException e)
         {
@@ -95,6 +103,12 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
         }
 
         socket.Close();
+    }
+
+    private IGatewayEnd? Gateway()
+    {
+        lock (_early)
+            return _open is null ? null : _gateway ??= OpenGateway?.Invoke(_open);
     }
 
     private async Task<AssociationHandle> ConnectAsync(ConnectionTls? tls, CancellationToken ended)

@@ -53,6 +53,21 @@ internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider
         return options.IsClientNode ? plan.With(Client(options)) : plan.With(Node(options).WithParts());
     }
 
+    /// <summary>A client node that joins no Akka cluster. Without a cluster name, it takes that of its seeds.</summary>
+    /// <exception cref="ConfigurationException">A setting is missing or not valid.</exception>
+    public NodePlan AddThinClientTo(NodePlan plan)
+    {
+        if (!Config.HasPath("actors.seeds"))
+            throw new ConfigurationException("actors.seeds is missing: AddActorsClient needs a node's address, such as [\"n1:4051\"]");
+        var options = ReplicationOptions.ReadUnchecked(Config.WithFallback("actors.cluster = any"), stateMachines: null);
+        options.Cluster = Config.HasPath("actors.cluster") ? options.Cluster : "";
+        configure(options);
+        if (!options.IsClientNode)
+            throw new ConfigurationException("actors.node and actors.data-directory do not act with AddActorsClient: remove them");
+        var client = new ClientFeature(options.ValidatedClient(takesAnyCluster: options.Cluster.Length == 0));
+        return plan.On(services.GetService<NodePlatform>() ?? plan.Platform).With(client);
+    }
+
     // After it, a node adds its role.
     private static AkkaSettings Clustering() => new(builder => builder.WithClustering());
 

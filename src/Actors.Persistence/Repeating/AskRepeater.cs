@@ -77,10 +77,33 @@ internal sealed class AskRepeater : IExtension
         }
     }
 
+    /// <summary>The result is true when a member was removed since its last call.</summary>
+    public static Func<bool> RemovalsOf(Cluster cluster)
+    {
+        var members = cluster.State.Members;
+        return () =>
+        {
+            var before = members;
+            members = cluster.State.Members;
+            return before != members && !before.IsSubsetOf(members);
+        };
+    }
+
+    /// <summary>For a process outside the Akka cluster, which hears of a removal from a node.</summary>
+    public void NoteRemoval()
+    {
+        lock (_lock)
+            FollowRemoval(Now);
+    }
+
     private void PollRemoval(TimeSpan now)
     {
-        if (!_pollRemoval())
-            return;
+        if (_pollRemoval())
+            FollowRemoval(now);
+    }
+
+    private void FollowRemoval(TimeSpan now)
+    {
         _staleUntil = now + StaleRoutes;
         _pending.ForEach(request => request.FollowRemoval(now, attemptsMade: 0));
     }
@@ -157,16 +180,5 @@ internal sealed class AskRepeater : IExtension
     {
         public override AskRepeater CreateExtension(ExtendedActorSystem system) =>
             new(TimeProvider.System, system.Provider is IClusterActorRefProvider ? RemovalsOf(Cluster.Get(system)) : () => false);
-
-        private static Func<bool> RemovalsOf(Cluster cluster)
-        {
-            var members = cluster.State.Members;
-            return () =>
-            {
-                var before = members;
-                members = cluster.State.Members;
-                return before != members && !before.IsSubsetOf(members);
-            };
-        }
     }
 }

@@ -8,6 +8,9 @@ namespace Actors.Persistence;
 /// <summary>A call in a <see cref="CallTable"/>.</summary>
 internal interface IOpenCall : ICaller
 {
+    /// <summary>The time until its timeout.</summary>
+    TimeSpan Left { get; }
+
     /// <summary>An entity may have had the request, and passed its sender on. A refusal then does not mean "not applied".</summary>
     void NoteForwarding();
 

@@ -43,11 +43,15 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
     public long Number { get; }
 
     /// <summary>A call from inside an entity continues the trace of that entity's request.</summary>
-    public string? TraceParent { get; } = Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } span
+    public string? TraceParent { get; init; } = Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } span
         ? span.Id
         : (InternalCurrentActorCellKeeper.Current?.Sender as ITracedSender)?.TraceParent;
 
     public override ActorPath Path => field ??= CallTable.PathOf(_table.Path.Address, Number);
+
+    public TimeSpan Left => _timeout - Age;
+
+    protected bool IsForwarded => _isForwarded;
 
     /// <summary>True when a new call after a timeout cannot do harm.</summary>
     protected virtual bool IsSafeToCallAgain => Repeats;

@@ -36,7 +36,8 @@ internal sealed class HostSetup(SimulatedCluster cluster, IReadOnlyList<Simulate
     public string[] ArgumentsOf(SimulatedNode node) =>
     [
         "--hostBuilder:reloadConfigOnChange=false", "--environment=Production", $"--contentRoot={AppContext.BaseDirectory}",
-        $"--applicationName={cluster.Application.GetName().Name}", .. SettingsOf(node), .. cluster.Arguments,
+        $"--applicationName={(node.FrontEnd ?? cluster.Application).GetName().Name}",
+        .. SettingsOf(node), .. cluster.Arguments, .. node.Arguments,
     ];
 
     // A Main may ignore its arguments.
@@ -68,7 +69,7 @@ internal sealed class HostSetup(SimulatedCluster cluster, IReadOnlyList<Simulate
         options.Nodes.Clear();
         options.Node = node.IsClient ? "" : node.Name;
         options.DataDirectory = node.IsClient ? "" : NoFolder;
-        options.Address = $"{node.Address}";
+        options.Address = node.FrontEnd is null ? $"{node.Address}" : "";
         options.Seeds = [.. initial.Select(each => $"{each.Address}")];
         options.InitialNodes = [.. initial.Select(each => each.Name)];
         options.Http = null;

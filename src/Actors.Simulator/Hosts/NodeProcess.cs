@@ -59,7 +59,7 @@ internal sealed class NodeProcess(SimulatedCluster cluster, SimulatedNode node) 
     private void RunMain()
     {
         HostCatcher.Begin(OnHostEvent);
-        var main = cluster.Application.EntryPoint!;
+        var main = (node.FrontEnd ?? cluster.Application).EntryPoint!;
         try
         {
             object[] arguments = main.GetParameters() is [] ? [] : [cluster.Setup.ArgumentsOf(node)];

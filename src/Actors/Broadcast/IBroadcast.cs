@@ -74,7 +74,13 @@ public sealed class NotKeptException : Exception
 {
     /// <summary>Creates the exception with the lowest and the highest position after which a listener may start.</summary>
     public NotKeptException(long completeAfter, long last)
-        : base(string.Create(CultureInfo.InvariantCulture, $"this node does not keep the deliveries that were asked for: listen after a position from {completeAfter} to {last}")) => CompleteAfter = completeAfter;
+        : base(string.Create(CultureInfo.InvariantCulture, $"this node does not keep the deliveries that were asked for: listen after a position from {completeAfter} to {last}"))
+    {
+        CompleteAfter = completeAfter;
+        Last = last;
+    }
+
+    internal long Last { get; }
 
     /// <summary>All deliveries after this position are kept.</summary>
     public long CompleteAfter { get; }

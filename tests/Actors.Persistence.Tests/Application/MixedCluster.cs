@@ -1,5 +1,6 @@
 using Akka.Cluster;
 using Akka.Hosting;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -38,6 +39,17 @@ internal sealed class MixedCluster : IAsyncDisposable
     public Task<DiaryApp> StartClientAsync(Action<ActorsBuilder> declare, string hocon = "") =>
         StartAsync([.. DiaryApp.SeedsAt(_seed), $"Actors:Address=127.0.0.1:{Ports.Free()}"], declare, hocon);
 
+    public Task<DiaryApp> StartThinClientAsync(Action<ActorsBuilder>? declare = null, string name = "diary") =>
+        StartAsync([$"Actors:Seeds:0=127.0.0.1:{_seed[0]}"], builder => builder.AddActorsClient(name, all =>
+        {
+            all.ConfigureAkka(akka => akka.WithActorAskTimeout(DiaryApp.Patience));
+            declare?.Invoke(all);
+        }));
+
+    /// <summary>Starts a program that makes its own calls.</summary>
+    public Task<DiaryApp> StartProgramAsync(bool isNode, Action<WebApplicationBuilder> add) =>
+        StartAsync(isNode ? DiaryApp.NodeSettings(0, _seed, _folder) : [.. DiaryApp.SeedsAt(_seed), "FrontEnd=true"], add);
+
     public async Task StopAsync(DiaryApp app)
     {
         _apps.Remove(app);
@@ -51,11 +63,14 @@ internal sealed class MixedCluster : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private async Task<DiaryApp> StartAsync(string[] settings, Action<ActorsBuilder> declare, string hocon)
-    {
-        var app = new DiaryApp("Production", settings, builder => builder.AddActors("diary", all =>
+    private Task<DiaryApp> StartAsync(string[] settings, Action<ActorsBuilder> declare, string hocon) =>
+        StartAsync(settings, builder => builder.AddActors("diary", all =>
             declare(all.ConfigureAkka(akka => akka.AddHocon($"{Hocon}\n{hocon}", HoconAddMode.Prepend))))
             .Services.AddSingleton(Service.GetType(), Service));
+
+    private async Task<DiaryApp> StartAsync(string[] settings, Action<WebApplicationBuilder> add)
+    {
+        var app = new DiaryApp("Production", settings, add);
         _apps.Add(app);
         await Task.Run(app.StartAsync);
         return app;

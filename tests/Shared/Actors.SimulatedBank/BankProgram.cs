@@ -5,13 +5,14 @@ using Akka.Remote.Hosting;
 
 namespace Actors.SimulatedBank;
 
-/// <summary>The argument <c>--Shape</c> chooses the host: a web application, a <c>worker</c>, or that of the <c>swarm</c>.</summary>
+/// <summary><c>--Shape</c> chooses the host: a web application, a <c>worker</c>, the <c>swarm</c>, or its <c>front</c>.</summary>
 internal static class BankProgram
 {
     private static Task Main(string[] args) => new ConfigurationBuilder().AddCommandLine(args).Build()["Shape"] switch
     {
         "worker" => Worker().RunAsync(),
         "swarm" => Swarm(args).RunAsync(),
+        "front" => FrontEnd(args).RunAsync(),
         _ => Web(args).RunAsync(),
     };
 
@@ -46,17 +47,23 @@ internal static class BankProgram
         return builder.Build();
     }
 
+    private static IHost FrontEnd(string[] args)
+    {
+        var builder = Host.CreateApplicationBuilder(args);
+        builder.AddActorsClient("swarm", front => front.AddTopic<Append>("news")).Services.AddHostedService<NewsListener>();
+        return builder.Build();
+    }
+
     private static IHost Swarm(string[] args)
     {
         var builder = Host.CreateApplicationBuilder(args);
-        var total = new BroadcastSpec(Reliability.UniformReliable, Ordering.Total);
         builder.AddActors("swarm", swarm => swarm
             .AddEntity<Ledger>("ledgers", shards: 8)
             .AddEntity<Account>("accounts", shards: 4)
             .AddEntity<Show>("shows", shards: 2)
             .AddEffectHandler<Payments>("shows", new() { ClaimTimeout = TimeSpan.FromSeconds(4) })
             .AddProjection<EntryCount>("entries")
-            .ConfigureNode(node => node.AddBroadcast(NewsListener.Group, group => group with { AllNodes = true, Spec = total })));
+            .AddTopic<Append>("news"));
         builder.Services.AddHostedService<NewsListener>().AddHostedService<JoinListener>();
         return builder.Build();
     }

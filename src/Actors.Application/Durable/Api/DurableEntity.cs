@@ -32,6 +32,11 @@ public abstract class DurableEntity
 
     internal int StateVersion => Version;
 
+    internal TimeSpan TimeLimit => HandlerTimeout;
+
+    /// <summary>An asynchronous handler that takes longer counts as one that has thrown. Default 30 s.</summary>
+    protected virtual TimeSpan HandlerTimeout => TimeSpan.FromSeconds(30);
+
     /// <summary>The id of this entity. A constructor that needs it takes it as a parameter.</summary>
     protected string Id => _id ?? throw new InvalidOperationException($"a constructor cannot use {nameof(Id)}: give it a parameter");
 
@@ -72,6 +77,8 @@ public abstract class DurableEntity
     {
         if (delay == Timeout.InfiniteTimeSpan)
             Cancel(name);
+        else if (delay > DateTimeOffset.MaxValue - WallTime)
+            Schedule(name, DateTimeOffset.MaxValue, message);
         else
             Turn.Schedule(new ScheduledTimer(name, WallTime + delay, message), delay);
     }

@@ -30,7 +30,7 @@ public sealed class EntityMistakeTests : NotebookTest
         var line = await RefusalAsync(app => app.AddEntity<Sloppy>("sloppy"));
 
         Assert.All(
-            ["override Initial", "needs {id} once", "IHandles<Script, Notes>", "async void", "Handle(Noted) is never called"],
+            ["override Initial", "needs {id} once", "IHandles<Script, Notes>", "async void", "Handle(Jotted) is never called"],
             mistake => Assert.Contains(mistake, line));
     }
 
@@ -87,7 +87,7 @@ public sealed class EntityMistakeTests : NotebookTest
     {
         public async void Handle(Script message) => await Task.Yield();
 
-        public void Handle(Noted message) => Record(message);
+        public void Handle(Jotted message) => Record(message);
     }
 
     private sealed class Nameless : Constant<Unnamed>

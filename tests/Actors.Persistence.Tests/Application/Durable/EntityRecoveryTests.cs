@@ -118,7 +118,7 @@ public sealed class EntityRecoveryTests : NotebookTest
         Hocon = $$"""
             akka.persistence.journal.replicated {
               event-adapters.notes = "{{typeof(Shouting).AssemblyQualifiedName}}"
-              event-adapter-bindings."{{typeof(Noted).AssemblyQualifiedName}}" = notes
+              event-adapter-bindings."{{typeof(Jotted).AssemblyQualifiedName}}" = notes
             }
             """;
         await StartAsync();
@@ -128,7 +128,7 @@ public sealed class EntityRecoveryTests : NotebookTest
         var all = App.System.ReadJournalFor<ReplicatedReadJournal>(ReplicatedReadJournal.Identifier).CurrentAllEvents(Offset.NoOffset());
         var events = await all.RunWith(Sink.Seq<EventEnvelope>(), App.System.Materializer());
 
-        Assert.Equal(["A adapted", "B tagged"], events.Select(each => $"{((Noted)each.Event).Text} {each.Tags.Single()}"));
+        Assert.Equal(["A adapted", "B tagged"], events.Select(each => $"{((Jotted)each.Event).Text} {each.Tags.Single()}"));
         Assert.Equal(["A", "B"], await RunAsync());
     }
 
@@ -145,6 +145,6 @@ public sealed class EntityRecoveryTests : NotebookTest
         public object ToJournal(object evt) => new Tagged(evt, ["adapted"]);
 
         public IEventSequence FromJournal(object evt, string manifest) =>
-            EventSequence.Single(new Noted(((Noted)evt).Text.ToUpperInvariant()));
+            EventSequence.Single(new Jotted(((Jotted)evt).Text.ToUpperInvariant()));
     }
 }

@@ -182,6 +182,30 @@ public sealed class EntityRequestTests : NotebookTest
         Assert.Contains("Notebook 'ann' asks Notebook 'bob' asks Notebook 'ann'", failure.Message);
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Requests_that_each_hold_one_entity_of_a_cycle_end_with_its_name(int entities)
+    {
+        await StartAsync();
+        var asks = Enumerable.Range(0, entities).Select(id => RunAsync($"see it; wait; ask {(id + 1) % entities} read", $"{id}")).ToList();
+        await Eventually.TrueAsync("all handlers run", () => Knobs.Seen.Count == entities);
+
+        Knobs.Go.SetResult();
+
+        Assert.Contains("a cycle of asks: Notebook", (await Assert.ThrowsAsync<EntityFailedException>(() => Task.WhenAll(asks))).Message);
+    }
+
+    [Fact]
+    public async Task A_handler_that_never_returns_fails_and_frees_its_entity()
+    {
+        Knobs = new Knobs { HandlerTimeout = TimeSpan.FromMilliseconds(50) };
+        await StartAsync();
+
+        Assert.Contains("HandlerTimeout", (await Assert.ThrowsAsync<EntityFailedException>(() => RunAsync("record a; wait"))).Message);
+        Assert.Equal(["b"], await RunAsync("record b"));
+    }
+
     [Fact]
     public async Task A_task_that_outlives_its_handler_cannot_record()
     {

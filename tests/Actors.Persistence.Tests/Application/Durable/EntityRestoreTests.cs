@@ -17,6 +17,7 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Persistence;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Persistence.Tests.Application.Durable;
 
@@ -59,6 +60,8 @@ public sealed class EntityRestoreTests : NotebookTest
         Knobs = new Knobs();
         Node = SettingsIn("second");
         await StartAsync(AddErrands);
+        await Eventually.TrueAsync("the node is ready", async () =>
+            (await MixedCluster.HealthAsync(App, "replication")).Status is HealthStatus.Healthy);
         await Admin.RestoreAsync(Repository, options);
 
         Assert.Equal(3, (await BacklogAsync(BacklogList.Paused)).Count);

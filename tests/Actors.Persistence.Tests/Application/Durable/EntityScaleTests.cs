@@ -103,7 +103,7 @@ public sealed class EntityScaleTests(ITestOutputHelper output) : NotebookTest
         public long Handle(Raise request)
         {
             for (var i = 0; i < request.Events; i++)
-                Record(new Noted("raised"));
+                Record(new Jotted("raised"));
             return State;
         }
 

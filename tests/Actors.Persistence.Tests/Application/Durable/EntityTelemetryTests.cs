@@ -84,7 +84,7 @@ public sealed class EntityTelemetryTests : NotebookTest
 
         await Book().WaitForProjectionAsync("copies", DiaryApp.Patience);
 
-        Assert.Contains(new Noted("a"), Knobs.Seen);
+        Assert.Contains(new Jotted("a"), Knobs.Seen);
     }
 
     private sealed class Copies(Knobs knobs) : AtLeastOnceProjection

@@ -22,20 +22,20 @@ namespace Actors.Persistence.Tests.Application.Durable;
 
 public sealed class EntityWithoutHostTests
 {
-    private readonly EntityTest<Notes> _test = new EntityTest<Notes>(new Notebook(new Knobs(), services: null!)).Given(new Noted("a"));
+    private readonly EntityTest<Notes> _test = new EntityTest<Notes>(new Notebook(new Knobs(), services: null!)).Given(new Jotted("a"));
 
     [Fact]
     public async Task A_request_gives_its_events_messages_timers_effects_and_reply()
     {
         var outcome = await _test.WhenAsync(new Script("record b; send bob reject; in 5 throw; soon x wait; cancel x; emit key done"));
 
-        Assert.Equal([new Noted("b")], outcome.Events);
+        Assert.Equal([new Jotted("b")], outcome.Events);
         Assert.Equal([new SentMessage(typeof(Notebook), "bob", new Script("reject"))], outcome.Messages);
         Assert.Equal([new ScheduledTimer("timer", _test.WallTime.AddMilliseconds(5), new Script("throw"))], outcome.Timers);
         Assert.Equal(["x"], outcome.CancelledTimers);
         Assert.Equal([new Errand("done")], outcome.Effects);
         Assert.Equal(["a", "b"], Assert.IsType<Notes>(outcome.Reply).Lines);
-        Assert.Equal([new Noted("books bob: no: reject")], (await _test.WhenReturnedAsync("books", outcome.Messages[0], "no")).Events);
+        Assert.Equal([new Jotted("books bob: no: reject")], (await _test.WhenReturnedAsync("books", outcome.Messages[0], "no")).Events);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class EntityWithoutHostTests
     [Fact]
     public void The_shape_of_a_state_follows_its_members_and_not_its_name()
     {
-        Assert.Equal(new StateType(typeof(List<Noted>)).Shape, new StateType(typeof(List<LateNews>)).Shape);
-        Assert.NotEqual(new StateType(typeof(List<Noted>)).Shape, new StateType(typeof(List<Errand>)).Shape);
+        Assert.Equal(new StateType(typeof(List<Jotted>)).Shape, new StateType(typeof(List<LateNews>)).Shape);
+        Assert.NotEqual(new StateType(typeof(List<Jotted>)).Shape, new StateType(typeof(List<Errand>)).Shape);
     }
 }

@@ -24,7 +24,7 @@ namespace Actors.Persistence.Tests.Application.Durable;
 
 /// <summary>Steps such as <c>record a; send bob record b, reject</c>. Commas divide the steps of an inner script.</summary>
 [Name("script")] internal sealed record Script(string Steps = "") : IRequest<Notes>;
-[Name("noted")] internal sealed record Noted(string Text);
+[Name("noted")] internal sealed record Jotted(string Text);
 [Name("notes")] internal sealed record Notes(List<string> Lines);
 [Name("errand")] internal sealed record Errand(string Result);
 [Name("late-news")] internal sealed record LateNews(string Text);
@@ -35,6 +35,8 @@ internal sealed class Knobs
     private int _applied;
 
     public int Version { get; init; } = 1;
+
+    public TimeSpan HandlerTimeout { get; init; } = DiaryApp.Patience;
 
     public bool Converts { get; init; }
 
@@ -57,6 +59,8 @@ internal class Notebook(Knobs knobs, IServiceProvider services) : Entity<Notes, 
 
     protected override int Version => knobs.Version;
 
+    protected override TimeSpan HandlerTimeout => knobs.HandlerTimeout;
+
     public async Task<Notes> HandleAsync(Script request)
     {
         foreach (var step in request.Steps.Split("; ", StringSplitOptions.RemoveEmptyEntries))
@@ -67,7 +71,7 @@ internal class Notebook(Knobs knobs, IServiceProvider services) : Entity<Notes, 
     protected override Notes Apply(Notes state, object change)
     {
         knobs.CountApply();
-        state.Lines.Add(((Noted)change).Text);
+        state.Lines.Add(((Jotted)change).Text);
         return state.Lines[^1] == "poison" ? throw new FormatException("poison") : state;
     }
 
@@ -79,7 +83,7 @@ internal class Notebook(Knobs knobs, IServiceProvider services) : Entity<Notes, 
     {
         if (Id == "careless")
             base.OnReturned(message);
-        Record(new Noted($"{message.Target} {message.ShardKey}: {message.Reason}: {message.Read<Script>().Steps}"));
+        Record(new Jotted($"{message.Target} {message.ShardKey}: {message.Reason}: {message.Read<Script>().Steps}"));
     }
 
     private static Script Inner(string steps) => new(steps.Replace(", ", "; "));
@@ -90,10 +94,10 @@ internal class Notebook(Knobs knobs, IServiceProvider services) : Entity<Notes, 
     {
         switch (step)
         {
-            case ["record", var text]: Record(new Noted(text)); break;
-            case ["tag", var text]: Record(new Tagged(new Noted(text), ["tagged"])); break;
+            case ["record", var text]: Record(new Jotted(text)); break;
+            case ["tag", var text]: Record(new Tagged(new Jotted(text), ["tagged"])); break;
             case ["unnamed"]: Record(new Unnamed("")); break;
-            case ["swallow"]: Assert.Throws<FormatException>(() => Record(new Noted("poison"))); break;
+            case ["swallow"]: Assert.Throws<FormatException>(() => Record(new Jotted("poison"))); break;
             case ["mutate"]: State.Lines.Add("mutated"); break;
             case ["reject"]: throw new CommandRejectedException("no");
             case ["reject-if-empty"] when State.Lines.Count == 0: throw new CommandRejectedException("empty");
@@ -120,7 +124,7 @@ internal class Notebook(Knobs knobs, IServiceProvider services) : Entity<Notes, 
     private async Task LeakAsync()
     {
         await knobs.Go.Task;
-        Record(new Noted("leaked"));
+        Record(new Jotted("leaked"));
     }
 }
 
@@ -131,7 +135,7 @@ internal sealed class Archive(Knobs knobs, IServiceProvider services) : Notebook
 [PersistenceId("book-{id}")]
 internal sealed class NewerNotebook(Knobs knobs, IServiceProvider services) : Notebook(knobs, services), IHandles<LateNews>
 {
-    public void Handle(LateNews message) => Record(new Noted(message.Text));
+    public void Handle(LateNews message) => Record(new Jotted(message.Text));
 }
 
 /// <summary>The release before the notebook.</summary>
@@ -143,7 +147,7 @@ internal sealed class OrdinaryNotebook : ReceivePersistentActor
     public OrdinaryNotebook(string id)
     {
         PersistenceId = $"book-{id}";
-        Recover<Noted>(noted => _lines.Add(noted.Text));
+        Recover<Jotted>(noted => _lines.Add(noted.Text));
         Recover<SnapshotOffer>(offer => _lines = [.. ((string)offer.Snapshot).Split('+')]);
         Command<SaveSnapshotSuccess>(_ => DeleteMessages(LastSequenceNr));
         Command<DeleteMessagesSuccess>(_ => _caller.Tell(new Notes([.. _lines])));
@@ -154,7 +158,7 @@ internal sealed class OrdinaryNotebook : ReceivePersistentActor
         });
         Command<Script>(script =>
         {
-            PersistAll(script.Steps.Split(' ').Skip(1).Select(text => new Noted(text)), noted => _lines.Add(noted.Text));
+            PersistAll(script.Steps.Split(' ').Skip(1).Select(text => new Jotted(text)), noted => _lines.Add(noted.Text));
             DeferAsync(0, _ => Sender.Tell(new Notes([.. _lines])));
         });
     }

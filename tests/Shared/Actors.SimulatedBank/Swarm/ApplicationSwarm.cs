@@ -8,7 +8,7 @@ using Akka.Hosting;
 
 namespace Actors.SimulatedBank;
 
-/// <summary>The swarm <c>application</c>: entities, a projection and broadcast on up to five members, which join and leave.</summary>
+/// <summary>The swarm <c>application</c>: entities, a projection and a topic on up to five changing members and a thin client.</summary>
 public sealed class ApplicationSwarm
 {
     public const string Shape = "--Shape=swarm";
@@ -25,6 +25,7 @@ public sealed class ApplicationSwarm
     private readonly Random _random;
     private readonly bool _isOrderly;
     private readonly bool _isMixed;
+    private SimulatedNode _frontEnd = null!;
     private int _numbers;
 
     private ApplicationSwarm(SimulatedCluster cluster)
@@ -49,6 +50,8 @@ public sealed class ApplicationSwarm
             : [.. cluster.FaultKinds, FaultKind.Partition, FaultKind.DiskStall, FaultKind.BlockedPool];
     }
 
+    private SimulatedNode[] Processes => [.. _cluster.Nodes, _frontEnd];
+
     public static async Task RunAsync(SimulatedCluster cluster)
     {
         var swarm = new ApplicationSwarm(cluster);
@@ -59,24 +62,26 @@ public sealed class ApplicationSwarm
             throw violation;
     }
 
-    private static Task<(BroadcastResult, MessageId)> BroadcastAsync(SimulatedNode node, int number) => node.CallAsync(services =>
-        services.GetRequiredService<IBroadcast>().Group(NewsListener.Group).BroadcastAsync(BitConverter.GetBytes(number)));
+    private static Task PublishAsync(SimulatedNode node, int number) =>
+        node.CallAsync(services => services.GetRequiredService<Topic<Append>>().PublishAsync(new Append(number)));
 
     private async Task LoadAsync()
     {
         var faults = _isOrderly ? 1 : _random.Next(2, 5);
         await _cluster.StartAsync(faults, nodes: _random.Next(6) == 0 ? 4 : 3);
+        _frontEnd = _cluster.AddFrontEnd<ApplicationSwarm>("--Shape=front");
         var changes = _random.Next(3) switch
         {
             0 => ChangeNodesAsync(),
             1 when !_isOrderly => InterruptJoinAsync(),
+            2 when !_isOrderly => StrikeFrontEndAsync(),
             _ => Task.CompletedTask,
         };
         for (; _cluster.HasFaults || !changes.IsCompleted; await Task.Delay(_random.Next(_isOrderly ? 150 : 400)))
         {
             var id = _random.GetItems(Ids, 1)[0];
             for (var burst = _random.Next(1, 6); burst > 0; burst--)
-                _ = UseAsync(_cluster.Nodes[_random.Next(_cluster.Nodes.Count)], id);
+                _ = UseAsync(_random.GetItems(Processes, 1)[0], id);
         }
 
         await changes;
@@ -90,6 +95,13 @@ public sealed class ApplicationSwarm
             return;
         await Task.Delay(_random.Next(5_000));
         await _cluster.RemoveNodeAsync(added.IsClient ? added : _cluster.Nodes[_random.Next(_cluster.Nodes.Count)]);
+    }
+
+    private async Task StrikeFrontEndAsync()
+    {
+        await Task.Delay(_random.Next(5_000));
+        var kind = _random.GetItems([FaultKind.Crash, FaultKind.Pause, FaultKind.Isolate], 1)[0];
+        await _cluster.InjectAsync(kind, TimeSpan.FromMilliseconds(_random.Next(6_000)), _frontEnd);
     }
 
     // At first, only the member that has welcomed a newcomer knows of it.
@@ -114,10 +126,10 @@ public sealed class ApplicationSwarm
                 return;
             if (_random.Next(2) == 0)
                 await _customers.UseAsync(node, ++_numbers);
-            else if (!node.IsClient && _random.Next(8) == 0)
-                await BroadcastAsync(node, ++_numbers);
+            else if (_random.Next(6) == 0)
+                await PublishAsync(node, ++_numbers);
             else if (_random.Next(4) == 0)
-                await node.CallAsync(services => MarkAsync(services.GetRequiredService<Entities<Ledger>>()[id], $"{node}.{node.Starts}"));
+                await node.CallAsync(services => MarkAsync(services.GetRequiredService<Entities<ILedger>>()[id], node));
             else
                 await AskAsync(node, id, _random.Next(3) == 0 ? new GetEntries() : new Append(++_numbers), repeats: _random.Next(2) == 0);
         }
@@ -138,15 +150,23 @@ public sealed class ApplicationSwarm
         }
     }
 
-    private async Task<int> MarkAsync(EntityRef entity, string from)
+    // A thin client promises no order across a broken connection. Its marks must still not arrive twice then.
+    private Mark NewMark(SimulatedNode from, bool isAsked)
+    {
+        var number = ++_numbers;
+        var hasOrder = from != _frontEnd || _isOrderly;
+        return new Mark(hasOrder ? $"{from}.{from.Starts}" : $"{from}, mark {number}", number, isAsked);
+    }
+
+    private async Task<int> MarkAsync(EntityRef entity, SimulatedNode from)
     {
         for (var tells = _random.Next(6); tells > 0; tells--)
         {
-            entity.Tell(new Mark(from, ++_numbers, IsAsked: false));
+            entity.Tell(NewMark(from, isAsked: false));
             await Task.Delay(_random.Next(3) * _random.Next(20));
         }
 
-        var mark = new Mark(from, ++_numbers, IsAsked: true);
+        var mark = NewMark(from, isAsked: true);
         try
         {
             return await entity.Ask(mark);
@@ -161,7 +181,7 @@ public sealed class ApplicationSwarm
     private Task<int[]> AskAsync(SimulatedNode node, string id, IRequest<Entries> request, bool repeats = true) =>
         _witness.CheckAsync(id, request, () => node.CallAsync(services =>
         {
-            var entity = services.GetRequiredService<Entities<Ledger>>()[id];
+            var entity = services.GetRequiredService<Entities<ILedger>>()[id];
             return repeats ? entity.AskRepeating(request) : entity.Ask(request);
         }));
 
@@ -172,7 +192,7 @@ public sealed class ApplicationSwarm
         var starts = _cluster.Nodes.ToDictionary(node => node, node => node.Starts);
         var since = DateTime.UtcNow;
         await _cluster.HealAsync();
-        await Task.WhenAll(_cluster.Nodes.Select(node => _cluster.EventuallyAsync(
+        await Task.WhenAll(Processes.Select(node => _cluster.EventuallyAsync(
             () => Task.WhenAll(Ids.Select(id => AskAsync(node, id, new Append(++_numbers)))), TimeSpan.FromMinutes(1))));
         var time = DateTime.UtcNow - since;
         _cluster.Log($"all nodes serve after {time.TotalSeconds:F1} s");
@@ -194,14 +214,14 @@ public sealed class ApplicationSwarm
             return;
         var nodes = _cluster.Nodes.Where(node => !node.IsClient).ToList();
         var last = ++_numbers;
-        (await BroadcastAsync(nodes[0], last)).EnsureSuccess();
+        await PublishAsync(_frontEnd, last);
         await _cluster.EventuallyAsync(async () =>
         {
             var events = (await Task.WhenAll(Ids.Select(id => AskAsync(nodes[0], id, new GetEntries())))).Sum(numbers => numbers.Length);
             var counted = await nodes[0].CallAsync(all => all.GetRequiredService<TypedGroup<Append, long>>().QueryAsync(new AllEntries()));
             if (counted != events)
                 throw new PropertyException("Each Event Counts Once", $"the projection has {counted} of {events} events");
-            if (nodes.Find(node => !_witness.Heard[$"{node}.{node.Starts}"].Contains(last)) is { } deaf)
+            if (Array.Find(Processes, node => !_witness.Heard[$"{node}.{node.Starts}"].Contains(last)) is { } deaf)
                 throw new PropertyException("Every Node Hears", $"{deaf} lacks the last broadcast");
         });
         _witness.CheckOrderOfBroadcasts();

@@ -82,8 +82,8 @@ internal sealed class Customers(SimulatedCluster cluster, Witness witness)
 
     private static Task<TReply> AskAsync<TReply>(SimulatedNode node, string id, IRequest<TReply> request, string? token = null) =>
         node.CallAsync(all => Shows.Contains(id)
-            ? all.GetRequiredService<Entities<Show>>()[id].Ask(request, token)
-            : all.GetRequiredService<Entities<Account>>()[id].Ask(request, token));
+            ? all.GetRequiredService<Entities<IShow>>()[id].Ask(request, token)
+            : all.GetRequiredService<Entities<IAccount>>()[id].Ask(request, token));
 
     // An HTTP client repeats its request at another node, whatever has become of the first one.
     private async Task<Entries> AskTwiceAsync(SimulatedNode node, string id, IRequest<Entries> request, int number)

@@ -16,6 +16,10 @@ namespace Actors.SimulatedBank;
 /// <summary>The numbers of one sender grow. The entity only tells the witness.</summary>
 [Name("mark")] public sealed record Mark(string From, int Number, bool IsAsked) : IRequest<int>;
 
+[Name("ledgers")] public interface ILedger;
+[Name("accounts")] public interface IAccount;
+[Name("shows")] public interface IShow;
+
 public sealed record AllEntries : IQuery<long>;
 
 /// <summary>The entity of the swarm. It tells the <see cref="Witness"/> what it does.</summary>
@@ -66,19 +70,16 @@ public sealed class EntryCount : StateMachine<Append, long>, IProjection<Append>
     protected override long Apply(Append command) => Counter("entries").Add(1);
 }
 
-internal sealed class NewsListener(IServiceProvider services, Witness witness, SimulatedNode node) : BackgroundService
+internal sealed class NewsListener(Topic<Append> news, Witness witness, SimulatedNode node) : BackgroundService
 {
-    public const string Group = "news";
-
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        if (node.IsClient)
-            return;
         var heard = witness.Heard[$"{node}.{node.Starts}"] = [];
-        await foreach (var item in services.GetRequiredService<IBroadcast>().Group(Group).SubscribeAsync(cancellation: stoppingToken))
+        await foreach (var item in news.ListenAsync(stoppingToken))
         {
-            if (item.Missed == 0)
-                heard.Add(BitConverter.ToInt32(item.Payload.Span));
+            witness.Require(!item.IsGap || heard.Count == 0, "A Listener Continues Without A Gap", $"{node} after {heard.Count} messages");
+            if (!item.IsGap)
+                heard.Add(item.Message.Number);
         }
     }
 }

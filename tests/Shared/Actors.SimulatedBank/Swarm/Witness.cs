@@ -75,6 +75,8 @@ public sealed class Witness(Action<string> log)
         foreach (var (one, other) in Heard.SelectMany(_ => Heard, (one, other) => (one, other)))
         {
             var isSame = one.Value.Where(other.Value.Contains).SequenceEqual(other.Value.Intersect(one.Value));
+            var shared = one.Value.SkipWhile(number => !other.Value.Contains(number)).TakeWhile(other.Value.Contains);
+            Require(shared.Count() == one.Value.Count(other.Value.Contains), "No Silent Gap", $"{other.Key} lacks a message of {one.Key}");
             Require(isSame, "Total Order", $"{one.Key} and {other.Key} deliver in different orders, or twice");
         }
     }

@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Broadcast;
+using Actors.Calls;
+using Actors.Durable;
+using Actors.Hosting;
+using Actors.Hosting.Clients;
+using Actors.Hosting.NamedTypes;
+using Actors.Persistence;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Hosting;
+using Akka.Remote.Transport;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Actors.Gateways;
+
+/// <summary>Lets a client node use gateways: for its topics, and on a thin client for entities too.</summary>
+internal sealed class GatewayClientFeature(bool isThin) : NodeFeature
+{
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(250);
+
+    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Store, Listen), StartStep.In(NodeStage.Application, Start)];
+
+    public override IEnumerable<FeatureCheck> HealthChecks => [new("gateways", Check) { Probe = isThin ? "ready" : null }];
+
+    // Texts, numbers and failures need the serializers of Akka.Remote. Its settings alone open no port.
+    public override void Configure(AkkaConfigurationBuilder akka)
+    {
+        akka.AddHocon(ConfigurationFactory.FromResource<AssociationHandle>("Akka.Remote.Configuration.Remote.conf"), HoconAddMode.Append);
+        EntitySerializer.AddTo(akka);
+    }
+
+    private static void Listen(ExtendedActorSystem system)
+    {
+        var router = GatewayRouter.Of(system);
+        GatewayPort.Of(system).Open = connection => new GatewayLink(router, connection);
+    }
+
+    private static void Start(ExtendedActorSystem system) => IHostedNode.Of(system).Node.Jobs.Repeat("review the calls", SweepInterval, _ =>
+    {
+        GatewayRouter.Of(system).Sweep(SweepInterval);
+        return Task.CompletedTask;
+    });
+
+    private HealthCheckResult Check(ActorSystem system) => GatewayRouter.Of(system).Trouble is { } trouble
+        ? new HealthCheckResult(isThin ? HealthStatus.Unhealthy : HealthStatus.Degraded, trouble)
+        : HealthCheckResult.Healthy();
+}

@@ -1,0 +1,100 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Broadcast;
+using Actors.Calls;
+using Actors.Durable;
+using Actors.Gateways;
+using Actors.Hosting;
+using Actors.Hosting.Clients;
+using Actors.Hosting.NamedTypes;
+using Actors.Persistence;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Hosting;
+using Akka.Remote.Transport;
+
+namespace Actors;
+
+/// <summary>A topic on a node. It keeps the latest messages for clients, which may come from another node.</summary>
+internal sealed class NodeTopic : ITopicEnd
+{
+    /// <summary>A client then asks the next node, because this one may be cut off from the others.</summary>
+    public static readonly TimeSpan FetchWait = TimeSpan.FromSeconds(2);
+
+    private readonly TopicBuffer _buffer;
+    private readonly Task<long> _caughtUpAt;
+    private readonly IBroadcastGroup _group;
+    private readonly TimeSpan _timeout;
+
+    public NodeTopic(IBroadcastGroup group, TimeSpan timeout, Jobs jobs)
+    {
+        _group = group;
+        _timeout = timeout;
+        _buffer = new TopicBuffer(jobs.Stopping);
+        _caughtUpAt = FindEndAsync();
+        jobs.Start($"keep the messages of {group.Settings.Id}", KeepAsync);
+    }
+
+    public async Task PublishAsync(ReadOnlyMemory<byte> payload, CancellationToken cancellation)
+    {
+        try
+        {
+            (await _group.BroadcastAsync(payload).WaitAsync(_timeout, cancellation).ConfigureAwait(false)).EnsureSuccess();
+        }
+        catch (TimeoutException)
+        {
+            throw new OperationFailedException(Outcome.Unknown, $"'{_group.Settings.Id}' has no quorum, and may deliver the message later");
+        }
+    }
+
+    // A starting member cannot tell old messages from those that came while it caught up.
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var isEarly = !_caughtUpAt.IsCompleted;
+        var last = _buffer.Last;
+        var caughtUpAt = await _caughtUpAt.WaitAsync(cancellation).ConfigureAwait(false);
+        if (isEarly && caughtUpAt > 0)
+            yield return default;
+        await foreach (var payload in _buffer.ListenAsync(Math.Max(last, caughtUpAt), cancellation).ConfigureAwait(false))
+            yield return payload;
+    }
+
+    public async Task<TopicPage> FetchAsync(long after)
+    {
+        if (after == TopicPage.Present)
+            return new TopicPage(Math.Max(await _caughtUpAt.ConfigureAwait(false), _buffer.Last), []);
+        await _buffer.NewsAsync(after).WaitAsync(FetchWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return _buffer.Read(after);
+    }
+
+    private static ReadOnlyMemory<byte> PayloadOf(Delivered delivered) => delivered.Missed > 0 ? default : delivered.Payload;
+
+    // A member refuses an impossible position when it has caught up, and names its last one.
+    private async Task<long> FindEndAsync()
+    {
+        try
+        {
+            return await _group.ListenAsync(after: -1).LongCountAsync().ConfigureAwait(false);
+        }
+        catch (NotKeptException refusal)
+        {
+            return refusal.Last;
+        }
+    }
+
+    private async Task KeepAsync(CancellationToken stop)
+    {
+        await foreach (var delivered in _group.SubscribeAsync(BroadcastCursor.Start, stop).ConfigureAwait(false))
+            _buffer.Add(delivered.Cursor.Run + delivered.Position, PayloadOf(delivered));
+    }
+}

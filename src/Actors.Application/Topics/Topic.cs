@@ -1,0 +1,81 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Broadcast;
+using Actors.Calls;
+using Actors.Durable;
+using Actors.Gateways;
+using Actors.Hosting;
+using Actors.Hosting.Clients;
+using Actors.Hosting.NamedTypes;
+using Actors.Persistence;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Hosting;
+using Akka.Remote.Transport;
+
+namespace Actors;
+
+/// <summary>A message of a topic, or the news that this listener may have missed some.</summary>
+/// <param name="Message">Null for a gap.</param>
+public readonly record struct TopicItem<TMessage>(TMessage? Message) where TMessage : class
+{
+    /// <summary>True when messages may be missing here. Read again what they would have told you.</summary>
+    [MemberNotNullWhen(false, nameof(Message))]
+    public bool IsGap => Message is null;
+}
+
+/// <summary>Publish and subscribe between all nodes and clients. Add it with <c>AddTopic</c>, and ask the services for it.</summary>
+/// <typeparam name="TMessage">A type with a <see cref="NameAttribute"/>, or the base type of several.</typeparam>
+public sealed class Topic<TMessage> where TMessage : class
+{
+    private readonly TopicFeature _topic;
+    private readonly NamedCodec _codec;
+
+    internal Topic(TopicFeature topic, NamedCodec codec)
+    {
+        _topic = topic;
+        _codec = codec;
+    }
+
+    /// <summary>Sends a message to all listeners, also to those of this process.</summary>
+    /// <exception cref="ArgumentException">The message has no declared name.</exception>
+    /// <exception cref="OperationFailedException">It was not sent, or with the outcome Unknown, perhaps.</exception>
+    public async Task PublishAsync(TMessage message, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        cancellation.ThrowIfCancellationRequested();
+        var end = await _topic.Started.WaitAsync(cancellation).ConfigureAwait(false);
+        await end.PublishAsync(_codec.Encode(message), cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>The messages from the start of the loop on. It ends only with the cancellation or with the actor system.</summary>
+    public async IAsyncEnumerable<TopicItem<TMessage>> ListenAsync([EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        var end = await _topic.Started.WaitAsync(cancellation).ConfigureAwait(false);
+        await foreach (var payload in end.ListenAsync(cancellation).ConfigureAwait(false))
+            yield return new TopicItem<TMessage>(payload.IsEmpty ? null : Decode(payload));
+    }
+
+    private TMessage? Decode(ReadOnlyMemory<byte> payload)
+    {
+        try
+        {
+            return (TMessage)_codec.Decode(payload);
+        }
+        catch (Exception e) when (e is SerializationException or MalformedException or InvalidCastException)
+        {
+            _topic.WarnOfUnreadable(e);
+            return null;
+        }
+    }
+}

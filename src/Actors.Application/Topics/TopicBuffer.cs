@@ -1,0 +1,133 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Runtime.Serialization;
+using System.Text;
+using Actors.Broadcast;
+using Actors.Calls;
+using Actors.Durable;
+using Actors.Gateways;
+using Actors.Hosting;
+using Actors.Hosting.Clients;
+using Actors.Hosting.NamedTypes;
+using Actors.Persistence;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Hosting;
+using Akka.Remote.Transport;
+
+namespace Actors;
+
+/// <summary>Some messages of a topic. An empty payload is a gap.</summary>
+/// <param name="Cursor">The place after the last one. Without any, the latest place that the buffer has.</param>
+internal sealed record TopicPage(long Cursor, IReadOnlyList<ReadOnlyMemory<byte>> Payloads)
+{
+    /// <summary>In place of a cursor: the reader wants only the latest place.</summary>
+    public const long Present = -1;
+
+    public static TopicPage Decode(byte[] bytes)
+    {
+        var reader = new ByteReader(bytes);
+        return new TopicPage(reader.Int64(), ByteReader.Array(ref reader, sizeof(int), (ref each) => each.Block()));
+    }
+
+    public byte[] Encode()
+    {
+        var writer = new ByteWriter();
+        writer.Int64(Cursor);
+        writer.Int32(Payloads.Count);
+        foreach (var payload in Payloads)
+            writer.Block(payload.Span);
+        return writer.ToArray();
+    }
+}
+
+/// <summary>The latest messages of a topic, by consecutive cursors. It knows no readers, so a slow one delays nobody.</summary>
+/// <param name="end">Ends all listeners.</param>
+internal sealed class TopicBuffer(CancellationToken end)
+{
+    public const int MaxMessages = 10_000;
+
+    private const int MaxBytes = 64 << 20;
+
+    /// <summary>A page with one more message still fits a frame.</summary>
+    private const int PageBytes = 48 << 10;
+
+    private readonly Lock _lock = new();
+    private readonly Deque<ReadOnlyMemory<byte>> _payloads = new();
+    private TaskCompletionSource? _next;
+    private long _last;
+    private long _bytes;
+
+    public long Last => Interlocked.Read(ref _last);
+
+    public void Add(long cursor, ReadOnlyMemory<byte> payload)
+    {
+        lock (_lock)
+        {
+            var kept = cursor == _last + 1 ? MaxMessages - 1 : 0;
+            while (_payloads.Count > kept || _bytes > MaxBytes)
+                _bytes -= _payloads.PopFront().Length;
+            _payloads.PushBack(payload);
+            _bytes += payload.Length;
+            _last = cursor;
+            _next?.SetResult();
+            _next = null;
+        }
+    }
+
+    /// <summary>Completes at once if <see cref="Read"/> has something, and otherwise with the next message.</summary>
+    public Task NewsAsync(long after)
+    {
+        lock (_lock)
+        {
+            var hasNews = after < _last || IsOfOtherRun(after);
+            return hasNews ? Task.CompletedTask : (_next ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+    }
+
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, end);
+        for (var cursor = after; !end.IsCancellationRequested;)
+        {
+            await NewsAsync(cursor).WaitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
+            var page = Read(cursor);
+            cursor = page.Payloads.Count > 0 ? page.Cursor : cursor;
+            foreach (var payload in page.Payloads)
+                yield return payload;
+        }
+    }
+
+    public TopicPage Read(long after)
+    {
+        lock (_lock)
+        {
+            if (IsOfOtherRun(after))
+                return new TopicPage(_last, [default]);
+
+            var before = _last - _payloads.Count;
+            var isComplete = after >= before || (after == 0 && BroadcastCursor.Of(before).Position == 0);
+            List<ReadOnlyMemory<byte>> page = isComplete ? [] : [default];
+            var cursor = Math.Clamp(after, before, _last);
+            for (var bytes = 0; cursor < _last && bytes < PageBytes; cursor++)
+            {
+                page.Add(_payloads[(int)(cursor - before)]);
+                bytes += sizeof(int) + page[^1].Length;
+            }
+
+            return new TopicPage(cursor, page);
+        }
+    }
+
+    // Without a log, each run of each node has its own cursors. The start is the same in all.
+    private bool IsOfOtherRun(long cursor) => cursor > 0 && BroadcastCursor.Of(cursor).Run != BroadcastCursor.Of(_last).Run;
+}

@@ -1,0 +1,33 @@
+using System.Collections.Concurrent;
+using System.Runtime.Serialization;
+using Actors.Broadcast;
+using Actors.Gateways;
+using Actors.Hosting;
+using Actors.Persistence.Tests.Application.Durable;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Configuration;
+using Akka.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Actors.Persistence.Tests.Application.FrontEnds;
+
+[Name("books")] internal interface IBook;
+[Name("tallies")] internal interface ITally;
+
+/// <summary>A test with a node and its clients, over real connections.</summary>
+public abstract class FrontEndTest : IAsyncLifetime
+{
+    private protected Knobs Knobs { get; } = new();
+
+    private protected MixedCluster Cluster => field ??= new MixedCluster { Service = Knobs };
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => Cluster.DisposeAsync().AsTask();
+
+    private protected static Task ServedAsync(DiaryApp client) => Eventually.TrueAsync(
+        "a node serves the client", async () => (await MixedCluster.HealthAsync(client, "gateways")).Status is HealthStatus.Healthy);
+}

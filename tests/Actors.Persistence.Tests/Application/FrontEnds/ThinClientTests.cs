@@ -1,0 +1,142 @@
+using System.Collections.Concurrent;
+using System.Runtime.Serialization;
+using Actors.Broadcast;
+using Actors.Gateways;
+using Actors.Hosting;
+using Actors.Persistence.Tests.Application.Durable;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Configuration;
+using Akka.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using ReleasedContracts;
+
+namespace Actors.Persistence.Tests.Application.FrontEnds;
+
+[Gate]
+public sealed class ThinClientTests : FrontEndTest
+{
+    [Fact]
+    public async Task A_client_gets_the_replies_and_failures_of_a_member_and_joins_no_cluster()
+    {
+        var node = await Cluster.StartNodeAsync(app => Declare(app.AddProjection<LineCount>("lines")));
+        var client = await Cluster.StartThinClientAsync();
+        Func<DiaryApp, Task<object>>[] calls =
+        [
+            .. ((string[])["", "reject", "throw"]).Select(steps => OfBook(steps, token: null)),
+            OfBook("record a", "one"), OfBook("record b", "one"), OfBook(new string('x', 200_000), token: null),
+            async app => await app.Get<Entities<IBook>>()["HandOffStopper"].Ask(new Script()),
+            async app => await app.Get<Entities<ITally>>()["a"].Ask(new Where()),
+            async app => await app.Get<Entities<ITally>>()["a"].Ask(new Script()),
+            app => AwaitAsync(app, "lines"), app => AwaitAsync(app, "lanes"),
+        ];
+
+        foreach (var call in calls)
+            Assert.Equal(await OutcomeAsync(call(node)), await OutcomeAsync(call(client)));
+
+        Assert.IsType<LocalActorRefProvider>(client.System.Provider);
+        Assert.Single(node.Cluster.State.Members);
+
+        static Func<DiaryApp, Task<object>> OfBook(string steps, string? token) =>
+            async app => string.Join(' ', (await app.Get<Entities<IBook>>()["ann"].Ask(new Script(steps), token)).Lines);
+
+        static async Task<object> AwaitAsync(DiaryApp app, string projection)
+        {
+            await app.Get<Entities<IBook>>()["ann"].WaitForProjectionAsync(projection, DiaryApp.Patience);
+            return projection;
+        }
+
+        static async Task<object> OutcomeAsync(Task<object> call) => await Record.ExceptionAsync(() => call) switch
+        {
+            null => await call,
+            OperationFailedException refusal => refusal.Outcome,
+            var failure => failure.GetType(),
+        };
+    }
+
+    [Fact]
+    public async Task Calls_from_before_the_first_node_keep_their_order_and_the_client_follows_a_restart()
+    {
+        var client = await Cluster.StartThinClientAsync();
+        var tally = client.Get<Entities<ITally>>()[Guid.NewGuid()];
+        List<Task> asks = [];
+        for (var number = 1; number < 200; number += 2)
+        {
+            tally.Tell(new Counted(number, IsAsked: false));
+            asks.Add(tally.Ask(new Counted(number + 1)));
+        }
+
+        var node = await Cluster.StartNodeAsync(Declare);
+        await Task.WhenAll(asks);
+        await Cluster.StopAsync(node);
+        var write = client.Get<Entities<IBook>>()["ann"].Ask(new Script("record a"));
+        await Cluster.StartNodeAsync(Declare);
+
+        Assert.Equal(Enumerable.Range(1, 200), Tally.Of(tally.Id));
+        Assert.Equal(["a"], (await write).Lines);
+    }
+
+    [Theory]
+    [InlineData("diary", false, "0.4.0 or later")]
+    [InlineData("billing", true, "the nodes run the application 'diary'")]
+    public async Task A_client_without_a_gateway_is_not_ready_and_says_why(string name, bool hasEntities, string reason)
+    {
+        await Cluster.StartNodeAsync(hasEntities ? Declare : _ => { });
+        var client = await Cluster.StartThinClientAsync(name: name);
+
+        await Eventually.TrueAsync("the reason is known", async () =>
+            (await MixedCluster.HealthAsync(client, "gateways")).Description?.Contains(reason) is true);
+        Assert.Equal(HealthStatus.Unhealthy, (await MixedCluster.HealthAsync(client, "gateways")).Status);
+    }
+
+    [Fact]
+    public async Task A_node_bounds_the_open_calls_of_each_client()
+    {
+        await Cluster.StartNodeAsync(Declare);
+        var greedy = (await Cluster.StartThinClientAsync()).Get<Entities<ITally>>()["a"];
+        var modest = (await Cluster.StartThinClientAsync()).Get<Entities<ITally>>()["a"];
+        await greedy.Ask(new Where());
+        using var stop = new CancellationTokenSource();
+        for (var call = 0; call < ClientSession.MaxCalls; call++)
+            _ = greedy.Ask(new Try("ignore"), stop.Token);
+
+        var refusal = await Assert.ThrowsAsync<EntityFailedException>(() => greedy.Ask(new Where()));
+
+        Assert.True(refusal.NotApplied);
+        Assert.Equal(7, await modest.Ask(new Counted(7)));
+        await stop.CancelAsync();
+    }
+
+    [Fact]
+    public async Task A_node_reads_only_declared_names_from_a_client()
+    {
+        await Cluster.StartNodeAsync(Declare);
+        var client = await Cluster.StartThinClientAsync();
+
+        client.Get<Entities<ITally>>()["a"].Tell(PoisonPill.Instance);
+
+        await client.LogsAsync("a node reads only declared names from a client");
+    }
+
+    [Fact]
+    public async Task A_client_with_an_entity_class_does_not_start() => Assert.Contains(
+        "runs no entities", (await Assert.ThrowsAsync<ConfigurationException>(() => Cluster.StartThinClientAsync(Declare))).Message);
+
+    [Fact]
+    public async Task Contracts_that_were_built_against_0_3_0_or_only_against_the_contracts_keep_their_names()
+    {
+        var serialization = (await Cluster.StartThinClientAsync()).System.Serialization;
+        var built = typeof(ReleasedRequest).Assembly.GetReferencedAssemblies().Single(name => name.Name is ['A', ..]);
+
+        var old = serialization.Deserialize("""{"Text":"a"}"""u8.ToArray(), 1650, "released-request");
+
+        Assert.Equal("Actors.Application 0.3.0.0", $"{built.Name} {built.Version}");
+        Assert.Equal(new ReleasedRequest("a"), Assert.IsAssignableFrom<IRequest<string>>(old));
+        Assert.IsType<Prices.GetPrice>(serialization.Deserialize("{}"u8.ToArray(), 1650, "get-price"));
+        Assert.Equal(["System.Runtime"], typeof(NameAttribute).Assembly.GetReferencedAssemblies().Select(name => name.Name));
+    }
+
+    private static void Declare(ActorsBuilder app) => app.AddEntity<Notebook>("books", shards: 2).AddEntity<Tally>("tallies", shards: 2);
+}

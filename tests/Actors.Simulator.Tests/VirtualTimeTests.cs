@@ -195,7 +195,7 @@ public sealed class VirtualTimeTests
 
         Assert.Equal(2, (await AskAsync(new GetEntries())).Numbers.Length);
 
-        Task<Entries> AskAsync(IRequest<Entries> request) =>
+        Task<TReply> AskAsync<TReply>(IRequest<TReply> request) =>
             cluster.Nodes[0].CallAsync(all => all.GetRequiredService<Entities<Show>>()["noon"].Ask(request));
     }
 

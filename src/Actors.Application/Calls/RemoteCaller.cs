@@ -1,4 +1,3 @@
-using System.Runtime.Serialization;
 using Actors.Persistence;
 using Akka.Actor;
 using Akka.Dispatch.SysMsg;

@@ -1,19 +1,5 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
-using System.Globalization;
-using System.Reflection;
-using System.Runtime.Serialization;
-using System.Text;
-using Actors.Hosting;
 using Actors.Persistence;
-using Actors.Persistence.EntityStore;
-using Actors.Replication;
-using Actors.Replication.Operations;
-using Actors.Timing;
-using Actors.Typed;
-using Actors.Wire;
 using Akka.Actor;
-using Akka.Configuration;
 using Akka.Event;
 
 namespace Actors.Durable;
@@ -49,8 +35,11 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
                     entity.Origin?.AddWaiters(waiters);
                 Stash.Stash();
                 break;
-            default:
-                Begin(message!);
+            case InboxStep:
+                Follow(message, StepAsync());
+                break;
+            case not null:
+                Follow(message, _requests.RunAsync(message, (Sender as ITracedSender)?.TraceParent));
                 break;
         }
     }
@@ -58,9 +47,8 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
     private static async Task ReportAsync(ValueTask<EntityAnswer?> work, object message, IActorRef self, IActorRef sender) =>
         self.Tell(new Finished(message, await work.ConfigureAwait(false)), sender);
 
-    private void Begin(object message)
+    private void Follow(object message, ValueTask<EntityAnswer?> work)
     {
-        var work = message is InboxStep ? StepAsync() : _requests.RunAsync(message, (Sender as ITracedSender)?.TraceParent);
         IsBusy = !work.IsCompleted;
         if (IsBusy)
             _ = ReportAsync(work, message, Self, Sender);

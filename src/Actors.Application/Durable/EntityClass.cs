@@ -1,22 +1,9 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
-using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using System.Runtime.Serialization;
-using System.Text;
-using Actors.Hosting;
-using Actors.Persistence;
-using Actors.Persistence.EntityStore;
-using Actors.Replication;
-using Actors.Replication.Operations;
-using Actors.Timing;
 using Actors.Typed;
 using Actors.Typed.RoundTrips;
-using Actors.Wire;
-using Akka.Actor;
 using Akka.Configuration;
-using Akka.Event;
 
 namespace Actors.Durable;
 

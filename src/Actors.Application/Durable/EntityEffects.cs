@@ -1,22 +1,12 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
-using System.Reflection;
-using System.Runtime.Serialization;
 using System.Text;
 using Actors.Hosting;
-using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.Backlog;
-using Actors.Replication.Operations;
-using Actors.Timing;
 using Actors.Typed;
 using Actors.Typed.Messaging;
-using Actors.Wire;
 using Akka.Actor;
-using Akka.Configuration;
 using Akka.Event;
 using Akka.Hosting;
 

@@ -1,22 +1,8 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Globalization;
-using System.Reflection;
 using System.Runtime.ExceptionServices;
-using System.Runtime.Serialization;
 using System.Text;
-using Actors.Hosting;
-using Actors.Persistence;
-using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
-using Actors.Replication.Operations;
-using Actors.Timing;
-using Actors.Typed;
-using Actors.Wire;
-using Akka.Actor;
-using Akka.Configuration;
-using Akka.Event;
 using Akka.Persistence.Journal;
 
 namespace Actors.Durable;
@@ -71,8 +57,8 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
         try
         {
             Mutations?.Note(_entity.Value);
-            var handler = EntityClass.Of(_entity.GetType()).HandlerOf(message)(_entity, message);
-            var reply = await (handler.IsCompleted || Debugger.IsAttached ? handler : LimitAsync(handler.AsTask())).ConfigureAwait(false);
+            var handler = EntityClass.Of(_entity.GetType()).HandlerOf(message);
+            var reply = await LimitAsync(handler(_entity, message)).ConfigureAwait(false);
             _failedApply?.Throw();
             Mutations?.RequireUnchanged(_entity.Value);
             return reply;
@@ -148,8 +134,11 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
             throw new CommandRejectedException($"the {what} must be a text of at most {KeyValueLimits.MaxKeyBytes} bytes");
     }
 
-    private async ValueTask<object?> LimitAsync(Task<object?> handler)
+    private async ValueTask<object?> LimitAsync(ValueTask<object?> work)
     {
+        if (work.IsCompleted || Debugger.IsAttached)
+            return await work.ConfigureAwait(false);
+        var handler = work.AsTask();
         await ((Task)handler).WaitAsync(_entity.TimeLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return handler.IsCompleted
             ? await handler.ConfigureAwait(false)

@@ -1,20 +1,8 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Globalization;
 using System.IO.Hashing;
-using System.Reflection;
-using System.Runtime.Serialization;
-using System.Text;
-using Actors.Hosting;
-using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Timing;
-using Actors.Typed;
-using Actors.Wire;
-using Akka.Actor;
-using Akka.Configuration;
 using Akka.Event;
 
 namespace Actors.Durable;

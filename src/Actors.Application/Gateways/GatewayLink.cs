@@ -1,26 +1,7 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
-using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
-using System.Runtime.Serialization;
-using System.Text;
-using Actors.Broadcast;
 using Actors.Calls;
-using Actors.Durable;
-using Actors.Hosting;
 using Actors.Hosting.Clients;
 using Actors.Hosting.Connections;
-using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
-using Actors.Replication;
-using Actors.Replication.Operations;
-using Actors.Timing;
-using Actors.Wire;
-using Akka.Actor;
-using Akka.Cluster.Sharding;
-using Akka.Configuration;
-using Akka.Event;
-using Akka.Hosting;
 using Akka.Remote.Transport;
 
 namespace Actors.Gateways;

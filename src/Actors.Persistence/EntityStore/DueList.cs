@@ -1,13 +1,7 @@
-using System.Buffers.Binary;
 using System.IO.Hashing;
 using System.Text;
 using Actors.Replication;
-using Actors.Replication.Backlog;
-using Actors.Replication.KeyValue;
-using Actors.Replication.Operations;
 using Actors.Typed;
-using Actors.Typed.Messaging;
-using Actors.Wire;
 
 namespace Actors.Persistence.EntityStore;
 

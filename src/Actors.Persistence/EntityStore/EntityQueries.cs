@@ -1,10 +1,4 @@
-using System.Buffers.Binary;
-using System.IO.Hashing;
-using System.Text;
 using Actors.Replication;
-using Actors.Replication.Backlog;
-using Actors.Replication.KeyValue;
-using Actors.Replication.Operations;
 using Actors.Typed;
 using Actors.Typed.Messaging;
 using Actors.Wire;

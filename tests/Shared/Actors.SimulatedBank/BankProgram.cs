@@ -1,4 +1,3 @@
-using Actors.Broadcast;
 using Akka.Cluster.Hosting;
 using Akka.Hosting;
 using Akka.Remote.Hosting;

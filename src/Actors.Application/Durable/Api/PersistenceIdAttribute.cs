@@ -1,22 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
-using System.Globalization;
-using System.Reflection;
-using System.Runtime.Serialization;
-using System.Text;
-using Actors.Durable;
-using Actors.Hosting;
-using Actors.Persistence;
-using Actors.Persistence.EntityStore;
-using Actors.Replication;
-using Actors.Replication.Operations;
-using Actors.Timing;
-using Actors.Typed;
-using Actors.Wire;
-using Akka.Actor;
-using Akka.Configuration;
-using Akka.Event;
-
 namespace Actors;
 
 /// <summary>Lets an <see cref="Entity{TState}"/> continue the events of an ordinary persistent actor.</summary>

@@ -1,21 +1,6 @@
-using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using Actors.Backups;
-using Actors.Clustering;
-using Actors.Durable;
 using Actors.Hosting;
-using Actors.Membership;
-using Actors.Persistence.EntityStore;
 using Actors.Replication;
-using Actors.Replication.Operations;
-using Actors.TestKit;
-using Actors.Typed;
-using Akka.Actor;
-using Akka.Cluster.Hosting;
-using Akka.Cluster.Sharding;
-using Akka.Configuration;
-using Akka.Hosting;
-using Akka.Persistence;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

@@ -1,23 +1,6 @@
-using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using System.Diagnostics;
-using Actors.Backups;
-using Actors.Clustering;
-using Actors.Durable;
-using Actors.Hosting;
 using Actors.Membership;
-using Actors.Persistence.EntityStore;
 using Actors.Replication;
-using Actors.Replication.Operations;
-using Actors.TestKit;
-using Actors.Typed;
-using Akka.Actor;
-using Akka.Cluster.Hosting;
-using Akka.Cluster.Sharding;
-using Akka.Configuration;
-using Akka.Hosting;
-using Akka.Persistence;
-using Microsoft.Extensions.DependencyInjection;
 using Xunit.Abstractions;
 
 namespace Actors.Persistence.Tests.Application.Durable;

@@ -1,26 +1,9 @@
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using Actors.Backups;
-using Actors.Clustering;
-using Actors.Durable;
-using Actors.Hosting;
-using Actors.Membership;
-using Actors.Persistence.EntityStore;
 using Actors.Persistence.Projections;
 using Actors.Replication;
-using Actors.Replication.Operations;
-using Actors.TestKit;
-using Actors.Typed;
-using Akka.Actor;
-using Akka.Cluster.Hosting;
-using Akka.Cluster.Sharding;
-using Akka.Configuration;
-using Akka.Hosting;
-using Akka.Persistence;
 using Akka.Persistence.Query;
-using Microsoft.Extensions.DependencyInjection;
 using Activity = System.Diagnostics.Activity;
 
 namespace Actors.Persistence.Tests.Application.Durable;

@@ -1,15 +1,8 @@
-using System.Collections.Concurrent;
-using System.Runtime.Serialization;
-using Actors.Broadcast;
 using Actors.Gateways;
-using Actors.Hosting;
 using Actors.Persistence.Tests.Application.Durable;
-using Actors.Replication;
 using Actors.Replication.Operations;
 using Akka.Actor;
-using Akka.Cluster.Hosting;
 using Akka.Configuration;
-using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using ReleasedContracts;
 

@@ -1,4 +1,3 @@
-using Actors.Broadcast;
 using Actors.Replication.Operations;
 using Actors.Simulator;
 using Actors.TestKit;

@@ -1,7 +1,6 @@
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Simulator;
-using Akka.Actor;
 
 namespace Actors.SimulatedBank;
 

@@ -1,4 +1,3 @@
-using Actors.Broadcast;
 using Actors.Persistence.Projections;
 using Actors.Simulator;
 using Actors.Typed;

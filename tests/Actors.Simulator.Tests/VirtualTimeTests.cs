@@ -2,6 +2,9 @@ using System.Net;
 using Actors.SimulatedBank;
 using Actors.TestKit;
 using Actors.Typed;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
 using AppNamespace;
 
 namespace Actors.Simulator.Tests;
@@ -153,6 +156,42 @@ public sealed class VirtualTimeTests
 
     [Fact]
     public Task A_write_outlasts_a_short_loss_of_the_quorum() => Simulate.ApplicationAsync<Wallet>(ShortOutageAsync, Once);
+
+    [Fact]
+    public Task A_shard_gets_no_second_home_after_the_hand_off_of_a_former_coordinator() =>
+        Simulate.ApplicationAsync<Wallet>(LateHandOffAsync, Once);
+
+    private static async Task LateHandOffAsync(SimulatedCluster cluster)
+    {
+        await cluster.StartAsync(faults: 0);
+        await DepositAsync();
+        var (home, shard) = Assert.Single(await ShardsAsync());
+        var handOff = typeof(ShardRegion).Assembly.GetType("Akka.Cluster.Sharding.ShardCoordinator+HandOff")!;
+
+        await home.CallAsync(all => RegionOf(all).Ask(Activator.CreateInstance(handOff, shard)!));
+        await Task.Delay(TimeSpan.FromSeconds(3));
+
+        Assert.Empty(await ShardsAsync());
+        Assert.Equal(2, await DepositAsync());
+        Assert.Equal([(home, shard)], await ShardsAsync());
+
+        static IActorRef RegionOf(IServiceProvider all) => all.GetRequiredService<ActorRegistry>().Get<Wallet>();
+
+        async Task<long> DepositAsync() => await cluster.Nodes[0].CallAsync(
+            all => all.GetRequiredService<Entities<Wallet>>()["a"].Ask(new Deposit(Guid.CreateVersion7())));
+
+        async Task<List<(SimulatedNode, string)>> ShardsAsync()
+        {
+            List<(SimulatedNode, string)> shards = [];
+            foreach (var node in cluster.Nodes)
+            {
+                var state = await node.CallAsync(all => RegionOf(all).Ask<CurrentShardRegionState>(GetShardRegionState.Instance));
+                shards.AddRange(state.Shards.Select(each => (node, each.ShardId)));
+            }
+
+            return shards;
+        }
+    }
 
     private static async Task ShortOutageAsync(SimulatedCluster cluster)
     {

@@ -80,7 +80,7 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
     {
         var isClient = _plan.Kind is NodeKind.Client;
         if (declared.IsThinClient || (isClient && declared.Topics.Count > 0))
-            Add(() => new GatewayClientFeature(declared.IsThinClient));
+            Add(() => new GatewayClientFeature(declared.IsThinClient, declared.Topics.Keys));
         else if (!isClient && !IsTest && declared.Entities.Count + declared.Topics.Count > 0)
             Add(() => new GatewayFeature(declared));
         foreach (var topic in declared.Topics.Values)

@@ -10,11 +10,11 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Actors.Gateways;
 
 /// <summary>Lets a client node use gateways: for its topics, and on a thin client for entities too.</summary>
-internal sealed class GatewayClientFeature(bool isThin) : NodeFeature
+internal sealed class GatewayClientFeature(bool isThin, IEnumerable<string> topics) : NodeFeature
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(250);
 
-    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Store, Listen), StartStep.In(NodeStage.Application, Start)];
+    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Store, Listen), StartStep.In(NodeStage.Persistence, Start)];
 
     public override IEnumerable<FeatureCheck> HealthChecks => [new("gateways", Check) { Probe = isThin ? "ready" : null }];
 
@@ -31,13 +31,18 @@ internal sealed class GatewayClientFeature(bool isThin) : NodeFeature
         GatewayPort.Of(system).Open = connection => new GatewayLink(router, connection);
     }
 
-    private static void Start(ExtendedActorSystem system) => IHostedNode.Of(system).Node.Jobs.Repeat("review the calls", SweepInterval, _ =>
+    private static void Start(ExtendedActorSystem system)
     {
-        GatewayRouter.Of(system).Sweep(SweepInterval);
-        return Task.CompletedTask;
-    });
+        var router = GatewayRouter.Of(system);
+        router.Client = ClientExtension.Of(system).Client;
+        router.Client.Node.Jobs.Repeat("review the calls", SweepInterval, _ =>
+        {
+            router.Sweep(SweepInterval);
+            return Task.CompletedTask;
+        });
+    }
 
-    private HealthCheckResult Check(ActorSystem system) => GatewayRouter.Of(system).Trouble is { } trouble
+    private HealthCheckResult Check(ActorSystem system) => GatewayRouter.Of(system).TroubleWith(topics) is { } trouble
         ? new HealthCheckResult(isThin ? HealthStatus.Unhealthy : HealthStatus.Degraded, trouble)
         : HealthCheckResult.Healthy();
 }

@@ -1,3 +1,4 @@
+using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Hosting.Clients;
 using Actors.Persistence;
@@ -34,6 +35,8 @@ internal sealed class GatewayFeature(ActorsBuilder declared) : NodeFeature
     public Dictionary<string, IActorRef> Regions { get; private set; } = [];
 
     private Cluster? Cluster => _system.Provider is IClusterActorRefProvider ? Cluster.Get(_system) : null;
+
+    private ClusterIdentity? Identity => IHostedNode.Of(_system).Node.Root?.Local.Identity;
 
     private bool CanServe
     {
@@ -87,6 +90,8 @@ internal sealed class GatewayFeature(ActorsBuilder declared) : NodeFeature
         {
             _sessions.RemoveAll(session => session.IsClosed);
             var offer = _offer with { IsServing = CanServe, Removals = _offer.Removals + (_pollRemoval() ? 1 : 0) };
+            if (offer is { IsServing: true, ClusterId: "" } && Identity is { } identity)
+                offer.ClusterId = ClusterIdentity.TextOf(identity.Id);
             if (offer != _offer)
                 _sessions.ForEach(session => session.Send(offer));
             _offer = offer;

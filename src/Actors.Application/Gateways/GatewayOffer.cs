@@ -13,10 +13,14 @@ internal sealed record GatewayOffer
         Region = 4,
         OrdinaryRegion = 5,
         Topic = 6,
+        ClusterId = 7,
     }
 
     /// <summary>The name of the actor system.</summary>
     public string Application { get; set; } = "";
+
+    /// <summary>Empty until the cluster has begun.</summary>
+    public string ClusterId { get; set; } = "";
 
     public bool IsServing { get; set; }
 
@@ -36,6 +40,7 @@ internal sealed record GatewayOffer
             switch ((Field)field.Number)
             {
                 case Field.Application: offer.Application = field.Text(); break;
+                case Field.ClusterId: offer.ClusterId = field.Text(); break;
                 case Field.IsServing: offer.IsServing = field.Bool(); break;
                 case Field.Removals: offer.Removals = field.Int64(); break;
                 case Field.Region: offer.Regions[field.Text()] = true; break;
@@ -50,6 +55,7 @@ internal sealed record GatewayOffer
     public byte[] Encode() => FieldWriter.Encode(fields =>
     {
         fields.Text((int)Field.Application, Application);
+        fields.Text((int)Field.ClusterId, ClusterId);
         fields.Bool((int)Field.IsServing, IsServing);
         fields.Int64((int)Field.Removals, Removals);
         foreach (var (name, isDurable) in Regions)

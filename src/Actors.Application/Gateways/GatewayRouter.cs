@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Actors.Calls;
+using Actors.Clustering;
 using Actors.Durable;
 using Actors.Persistence;
 using Akka.Actor;
@@ -25,24 +26,32 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
 
     public CallTable Table => _table;
 
-    /// <summary>Why this client cannot call; usually null.</summary>
-    public string? Trouble
-    {
-        get
-        {
-            lock (_lock)
-            {
-                NoteServing();
-                return _servedAt is { } last && Stopwatch.GetElapsedTime(last) < UnhealthyAfter ? null : WhyNoGateway;
-            }
-        }
-    }
+    /// <summary>Null before the start.</summary>
+    public ClientNode? Client { get; set; }
 
-    private string WhyNoGateway => _otherApplication is { } other
-        ? $"the nodes run the application '{other}', and not '{system.Name}': change the name or the seeds"
-        : "no node serves this client: it needs one of 0.4.0 or later that has entities or topics, and a quorum";
+    /// <summary>Null until the client has found its cluster.</summary>
+    public string? ClusterId => field ??= Client is { View.Up.Count: > 0 } client ? ClusterIdentity.TextOf(client.ClusterId) : null;
+
+    private string WhyNoGateway => (_otherApplication, Client?.View) switch
+    {
+        ({ } other, _) => $"the nodes run the application '{other}', and not '{system.Name}': change the name or the seeds",
+        (_, { Up: [] } view) => view.Trouble,
+        _ => "no node serves this client: it needs one of 0.4.0 or later that has entities or topics, and a quorum",
+    };
 
     public static GatewayRouter Of(ActorSystem system) => system.WithExtension<GatewayRouter, Id>();
+
+    /// <summary>Why this client cannot call, or cannot hear one of its topics; usually null.</summary>
+    public string? TroubleWith(IEnumerable<string> topics)
+    {
+        lock (_lock)
+        {
+            NoteServing();
+            var isServed = _servedAt is { } last && Stopwatch.GetElapsedTime(last) < UnhealthyAfter;
+            var missing = topics.Select(name => new GatewayTarget(name, IsTopic: true)).Where(IsMissing);
+            return isServed ? missing.Select(WhyNoGatewayFor).FirstOrDefault() : WhyNoGateway;
+        }
+    }
 
     /// <summary>A node that serves: the one before if it may stay, and otherwise the next. Null for none.</summary>
     public GatewayLink? Choose(GatewayTarget target, GatewayLink? before, bool stays)
@@ -127,6 +136,8 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
     {
         lock (_lock)
         {
+            // The first offer may come before the client knows its cluster.
+            _lanes.Values.ToList().ForEach(Release);
             foreach (var attempt in _attempts.Values.ToList())
             {
                 if (HasEnded(attempt))
@@ -137,7 +148,9 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
         }
     }
 
-    private string WhyNoGatewayFor(GatewayTarget target) => _links.Count > 0 && !_links.Exists(link => link.Has(target))
+    private bool IsMissing(GatewayTarget target) => _links.Count > 0 && !_links.Exists(link => link.Has(target));
+
+    private string WhyNoGatewayFor(GatewayTarget target) => IsMissing(target)
         ? $"no node has '{target.Name}': use the name from {(target.IsTopic ? "AddTopic" : "AddEntity")}"
         : WhyNoGateway;
 
@@ -145,7 +158,7 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
 
     private void NoteServing()
     {
-        if (_links.Exists(link => link.Offer.IsServing))
+        if (_links.Exists(link => link.IsServing))
             _servedAt = Stopwatch.GetTimestamp();
     }
 

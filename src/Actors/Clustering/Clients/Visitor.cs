@@ -124,7 +124,7 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
         : answer.Id == 0 ? $"{answer.From.Name} says: {answer.Trouble}"
         : owner.ClusterId != 0 && answer.Id != owner.ClusterId
             ? $"the node at {answer.From.Address} belongs to cluster {ClusterIdentity.TextOf(answer.Id)}, "
-                + $"and this process to cluster {ClusterIdentity.TextOf(owner.ClusterId)}"
+                + $"and this process to cluster {ClusterIdentity.TextOf(owner.ClusterId)}: restart it, if the cluster was replaced"
         : null;
 
     private void Hear(Welcome answer)

@@ -85,6 +85,36 @@ public sealed class ThinClientTests : FrontEndTest
     }
 
     [Fact]
+    public async Task A_client_with_a_topic_that_no_node_has_is_not_ready()
+    {
+        await Cluster.StartNodeAsync(Declare);
+        var client = await Cluster.StartThinClientAsync(app => app.AddTopic<string>("news"));
+        await client.Get<Entities<ITally>>()["a"].Ask(new Where());
+
+        var health = await MixedCluster.HealthAsync(client, "gateways");
+
+        Assert.Equal(HealthStatus.Unhealthy, health.Status);
+        Assert.Contains("no node has 'news'", health.Description);
+    }
+
+    [Fact]
+    public async Task A_client_does_not_write_to_a_new_cluster_at_the_address_of_its_own()
+    {
+        var node = await Cluster.StartNodeAsync(Declare);
+        var client = await Cluster.StartThinClientAsync();
+        await ServedAsync(client);
+        await Cluster.StopAsync(node);
+        var book = (await Cluster.StartEmptyNodeAsync(Declare)).Get<Entities<IBook>>()["ann"];
+        await book.Ask(new Script("record a"));
+
+        client.Get<Entities<IBook>>()["ann"].Tell(new Script("record b"));
+
+        await Eventually.TrueAsync("the reason is known", async () =>
+            (await MixedCluster.HealthAsync(client, "gateways")).Description?.Contains("if the cluster was replaced") is true);
+        Assert.Equal(["a"], (await book.Ask(new Script(""))).Lines);
+    }
+
+    [Fact]
     public async Task A_node_bounds_the_open_calls_of_each_client()
     {
         await Cluster.StartNodeAsync(Declare);

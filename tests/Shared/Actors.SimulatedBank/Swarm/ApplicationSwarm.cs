@@ -69,11 +69,12 @@ public sealed class ApplicationSwarm
         var faults = _isOrderly ? 1 : _random.Next(2, 5);
         await _cluster.StartAsync(faults, nodes: _random.Next(6) == 0 ? 4 : 3);
         _frontEnd = _cluster.AddFrontEnd<ApplicationSwarm>("--Shape=front");
-        var changes = _random.Next(3) switch
+        var changes = _random.Next(4) switch
         {
             0 => ChangeNodesAsync(),
             1 when !_isOrderly => InterruptJoinAsync(),
             2 when !_isOrderly => StrikeFrontEndAsync(),
+            3 when !_isOrderly => InterruptMessagesAsync(),
             _ => Task.CompletedTask,
         };
         for (; _cluster.HasFaults || !changes.IsCompleted; await Task.Delay(_random.Next(_isOrderly ? 150 : 400)))
@@ -101,6 +102,19 @@ public sealed class ApplicationSwarm
         await Task.Delay(_random.Next(5_000));
         var kind = _random.GetItems([FaultKind.Crash, FaultKind.Pause, FaultKind.Isolate], 1)[0];
         await _cluster.InjectAsync(kind, TimeSpan.FromMilliseconds(_random.Next(6_000)), _frontEnd);
+    }
+
+    // The first node leads the journal at the start. It fails between the delivery of a message and its confirmation.
+    private async Task InterruptMessagesAsync()
+    {
+        await Task.Delay(_random.Next(1_500));
+        for (var calls = _random.Next(40, 80); calls > 0; calls--)
+        {
+            _ = UseAsync(_frontEnd, Ids[0]);
+            await Task.Delay(1);
+        }
+
+        await _cluster.InjectAsync(FaultKind.Crash, TimeSpan.FromMilliseconds(_random.Next(3_000)), _cluster.Nodes[0]);
     }
 
     // At first, only the member that has welcomed a newcomer knows of it.

@@ -9,7 +9,8 @@ internal sealed class Customers(SimulatedCluster cluster, Witness witness)
 {
     private const string CountsOnce = "Each Request Counts Once";
 
-    private static readonly string[] Accounts = ["ann", "bob", "cy", "dee"];
+    /// <summary>With two journal groups, each has two of these ids.</summary>
+    private static readonly string[] Accounts = ["ann", "bob", "hal", "kim"];
     private static readonly string[] Shows = ["noon", "night"];
 
     private readonly Random _random = cluster.Random;

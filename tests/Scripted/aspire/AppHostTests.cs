@@ -1,4 +1,5 @@
 using Aspire.Hosting.Testing;
+using PublicApiGenerator;
 using Xunit;
 
 namespace Actors.AppHost.Tests;
@@ -60,6 +61,14 @@ public sealed class AppHostTests : IDisposable
 
         Assert.Equal("web", Assert.Single(builder.Resources.OfType<ProjectResource>()).Name);
         Assert.Contains(builder.Resources.OfType<ParameterResource>(), parameter => parameter.Name == "shop-seed");
+    }
+
+    [Fact]
+    public void The_public_types_are_the_approved_ones()
+    {
+        var api = typeof(ActorsCluster).Assembly.GeneratePublicApi(new ApiGeneratorOptions { IncludeAssemblyAttributes = false });
+
+        Assert.Equal(File.ReadAllText("PublicApi.approved.txt").TrimEnd(), api.TrimEnd(), ignoreLineEndingDifferences: true);
     }
 
     private void AddShop(IDistributedApplicationBuilder builder)

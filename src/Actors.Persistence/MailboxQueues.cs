@@ -16,10 +16,22 @@ internal static class MailboxQueues
     private static readonly FieldInfo? Queue =
         typeof(Mailbox).GetField($"<{nameof(Mailbox.MessageQueue)}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic);
 
+    private static readonly Lock Wrapping = new();
+
     public static bool CanReplace => Queue is not null;
 
     /// <summary>The wrapper must use the present queue. It does nothing unless <see cref="CanReplace"/>.</summary>
     public static void Replace(Mailbox mailbox, IMessageQueue wrapper) => Queue?.SetValue(mailbox, wrapper);
+
+    /// <summary>For a mailbox that several threads wrap. It does nothing if the mailbox has such a wrapper.</summary>
+    public static void WrapOnce<TQueue>(Mailbox mailbox, Func<IMessageQueue, TQueue> wrap) where TQueue : class, IMessageQueue
+    {
+        lock (Wrapping)
+        {
+            if (Find<TQueue>(mailbox) is null)
+                Replace(mailbox, wrap(mailbox.MessageQueue));
+        }
+    }
 
     /// <summary>The queue of a type, at any depth of wrappers.</summary>
     public static TQueue? Find<TQueue>(Mailbox? mailbox) where TQueue : class

@@ -4,8 +4,8 @@ using Actors.TestKit;
 using Actors.Typed;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
-using Akka.Hosting;
 using AppNamespace;
+using Microsoft.Extensions.Configuration;
 
 namespace Actors.Simulator.Tests;
 
@@ -161,9 +161,31 @@ public sealed class VirtualTimeTests
     public Task A_shard_gets_no_second_home_after_the_hand_off_of_a_former_coordinator() =>
         Simulate.ApplicationAsync<Wallet>(LateHandOffAsync, Once);
 
+    [Fact]
+    public Task A_shard_gets_no_second_home_in_a_region_that_the_application_starts_itself() =>
+        Simulate.ApplicationAsync<Wallet>(LateOwnHandOffAsync, Once);
+
     private static async Task LateHandOffAsync(SimulatedCluster cluster)
     {
         await cluster.StartAsync(faults: 0);
+        await HandOffLateAsync(cluster, "wallets");
+    }
+
+    private static async Task LateOwnHandOffAsync(SimulatedCluster cluster)
+    {
+        await cluster.StartAsync(faults: 0);
+        foreach (var node in cluster.Nodes)
+            await node.CallAsync(all => StartAsync(ShardingOf(all), all.GetRequiredService<IConfiguration>()));
+        await HandOffLateAsync(cluster, "own");
+
+        static Task<IActorRef> StartAsync(ClusterSharding sharding, IConfiguration settings) => sharding.StartAsync(
+            "own", id => Props.Create<Wallet>(id, settings), sharding.Settings, HashCodeMessageExtractor.Create(1, _ => null));
+    }
+
+    private static ClusterSharding ShardingOf(IServiceProvider all) => ClusterSharding.Get(all.GetRequiredService<ActorSystem>());
+
+    private static async Task HandOffLateAsync(SimulatedCluster cluster, string region)
+    {
         await DepositAsync();
         var (home, shard) = Assert.Single(await ShardsAsync());
         var handOff = typeof(ShardRegion).Assembly.GetType("Akka.Cluster.Sharding.ShardCoordinator+HandOff")!;
@@ -175,10 +197,10 @@ public sealed class VirtualTimeTests
         Assert.Equal(2, await DepositAsync());
         Assert.Equal([(home, shard)], await ShardsAsync());
 
-        static IActorRef RegionOf(IServiceProvider all) => all.GetRequiredService<ActorRegistry>().Get<Wallet>();
+        IActorRef RegionOf(IServiceProvider all) => ShardingOf(all).ShardRegion(region);
 
         async Task<long> DepositAsync() => await cluster.Nodes[0].CallAsync(
-            all => all.GetRequiredService<Entities<Wallet>>()["a"].Ask(new Deposit(Guid.CreateVersion7())));
+            all => RegionOf(all).Ask<long>(new ShardingEnvelope("a", new Deposit(Guid.CreateVersion7()))));
 
         async Task<List<(SimulatedNode, string)>> ShardsAsync()
         {

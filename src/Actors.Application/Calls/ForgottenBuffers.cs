@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Reflection;
+using Actors.Persistence.Failover;
 using Akka.Actor;
 using Akka.Event;
 
@@ -18,7 +19,7 @@ internal static class ForgottenBuffers
 
     private static async Task ReportAtStopAsync(ActorRefWithCell? owner, string field, string reason)
     {
-        var actor = owner?.Underlying is ActorCell cell ? typeof(ActorCell).GetProperty("Actor", Private)?.GetValue(cell) : null;
+        var actor = owner?.Underlying is ActorCell cell ? ActorTree.ActorIn(cell) : null;
         if (owner is null || actor?.GetType().GetField(field, Private)?.GetValue(actor) is not IEnumerable buffers)
             return;
         await owner.WatchAsync().ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using Actors.Persistence;
+using Actors.Persistence.Failover;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Dispatch.MessageQueues;
@@ -30,7 +31,7 @@ internal sealed class HandOffQueue(IMessageQueue inner, ActorRefWithCell region,
     public static void Wrap(IActorRef region, CallPeers peers)
     {
         if (region is ActorRefWithCell { Underlying: ActorCell { Mailbox: { } mailbox } } actor)
-            MailboxQueues.Replace(mailbox, new HandOffQueue(mailbox.MessageQueue, actor, peers));
+            MailboxQueues.WrapOnce(mailbox, queue => new HandOffQueue(queue, actor, peers));
     }
 
     public void Enqueue(IActorRef receiver, Envelope envelope) => inner.Enqueue(receiver, envelope);
@@ -52,13 +53,13 @@ internal sealed class HandOffQueue(IMessageQueue inner, ActorRefWithCell region,
             if (Begin.ShardIn(envelope.Message) is { } moving)
             {
                 _ = AcknowledgeAsync(moving, envelope.Sender);
-                if (ChildFor(moving) is not null)
+                if (ActorTree.ShardIn(region, moving) is not null)
                     continue;
                 envelope = new Envelope(envelope.Message, ActorRefs.Nobody);
             }
             else if (HandOff.ShardIn(envelope.Message) is { } leaving)
             {
-                ForgottenBuffers.WatchShard(ChildFor(leaving));
+                ForgottenBuffers.WatchShard(ActorTree.ShardIn(region, leaving));
                 _handOff = envelope;
                 envelope = new Envelope(Begin.For(leaving), ActorRefs.Nobody);
             }
@@ -70,8 +71,6 @@ internal sealed class HandOffQueue(IMessageQueue inner, ActorRefWithCell region,
     }
 
     public void CleanUp(IActorRef owner, IMessageQueue deadletters) => inner.CleanUp(owner, deadletters);
-
-    private ActorRefWithCell? ChildFor(string shard) => region.GetSingleChild(Uri.EscapeDataString(shard)) as ActorRefWithCell;
 
     private async Task AcknowledgeAsync(string shard, IActorRef worker)
     {

@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using Actors.Persistence;
 using Akka.Actor;
 using Akka.Event;
 

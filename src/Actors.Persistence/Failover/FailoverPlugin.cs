@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Cluster.Sharding;
 using Akka.Dispatch;
 
 namespace Actors.Persistence.Failover;
@@ -23,6 +24,8 @@ internal sealed class FailoverPlugin(ActorSystem system, Gates gates) : ActorPro
         var cell = (ActorCell)context;
         HandOffRepeater.StartIfWorker(actor, cell, gates.Singletons);
         StateWriteRepeater.StartIfWriter(actor, cell);
+        if (actor is ShardRegion)
+            LateDeallocationGuard.Wrap(cell);
         if (cell.Mailbox is { } mailbox && MailboxQueues.Find<GatedQueue>(mailbox) is null)
             Protect(actor, cell.Self, mailbox);
     }

@@ -1,12 +1,12 @@
 using System.Reflection;
-using Actors.Persistence;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Dispatch.MessageQueues;
+using Akka.Event;
 
-namespace Actors;
+namespace Actors.Persistence.Failover;
 
-/// <summary>Keeps a shard in its region when its hand-off has outlived the coordinator, or the coordinator's patience.</summary>
+/// <summary>Keeps a shard in its region when its hand-off has outlived the coordinator, or its timeout.</summary>
 /// <remarks>
 /// A region reports each finished hand-off with <c>ShardStopped</c>. A coordinator that does not wait for it gives the shard a new home,
 /// and does not tell the regions that have learnt the old one meanwhile. Each entity would then run twice, so this queue drops the report.
@@ -16,7 +16,6 @@ internal sealed class LateDeallocationGuard(IMessageQueue inner, ActorCell regio
 {
     private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
 
-    private static readonly PropertyInfo? ActorOfCell = typeof(ActorCell).GetProperty("Actor", Private);
     private static readonly FieldInfo? Coordinator = typeof(ShardRegion).GetField("_coordinator", Private);
     private static readonly Type? Report = typeof(ShardRegion).Assembly.GetType("Akka.Cluster.Sharding.ShardCoordinator+ShardStopped");
 
@@ -30,8 +29,17 @@ internal sealed class LateDeallocationGuard(IMessageQueue inner, ActorCell regio
 
     public static void Wrap(IActorRef region)
     {
-        if (region is ActorRefWithCell { Underlying: ActorCell { Mailbox: { } mailbox } cell })
-            MailboxQueues.Replace(mailbox, new LateDeallocationGuard(mailbox.MessageQueue, cell));
+        if (region is ActorRefWithCell { Underlying: ActorCell cell })
+            Wrap(cell);
+    }
+
+    public static void Wrap(ActorCell region)
+    {
+        var isPossible = MailboxQueues.CanReplace && ActorTree.SeesActors && Coordinator is not null && Report is not null;
+        if (!isPossible)
+            region.System.Log.Warning("with this Akka, entities of {0} may run twice: update Actors.Persistence", region.Self.Path.Name);
+        else if (region.Mailbox is { } mailbox)
+            MailboxQueues.WrapOnce(mailbox, queue => new LateDeallocationGuard(queue, region));
     }
 
     public void Enqueue(IActorRef receiver, Envelope envelope) => inner.Enqueue(receiver, envelope);
@@ -51,7 +59,7 @@ internal sealed class LateDeallocationGuard(IMessageQueue inner, ActorCell regio
 
     private void FilterDuringThisMessage()
     {
-        if (ActorOfCell?.GetValue(region) is not ShardRegion actor || Coordinator?.GetValue(actor) is not IActorRef coordinator)
+        if (ActorTree.ActorIn(region) is not ShardRegion actor || Coordinator?.GetValue(actor) is not IActorRef coordinator)
             return;
         Coordinator.SetValue(actor, new WithoutReport(coordinator));
         _restore = () => Coordinator.SetValue(actor, coordinator);

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Dispatch.SysMsg;
 
-namespace Actors;
+namespace Actors.Persistence;
 
 /// <summary>Stands in for a sender, to see its replies. It equals that sender, and can be watched and sent like it.</summary>
 internal abstract class ForwardingRef(IActorRef target) : MinimalActorRef

@@ -68,7 +68,7 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
             return;
         if (kind is NodeKind.Client)
         {
-            log.LogInformation("This is a client node, without a disk");
+            log.LogInformation("This is a {Kind}, without a disk", declared.IsThinClient ? "thin client" : "client node");
             return;
         }
 

@@ -57,6 +57,7 @@ internal sealed class CallFrame
         IsOverload = 14,
         NodeUid = 15,
         Timeout = 16,
+        ShardCount = 17,
     }
 
     public FrameKind Kind { get; set; }
@@ -99,6 +100,9 @@ internal sealed class CallFrame
     /// <summary>How many milliseconds a client still waits.</summary>
     public long Timeout { get; set; }
 
+    /// <summary>In a gateway's answer: the number of shards if the entity's shard runs on that node, and otherwise 0.</summary>
+    public int ShardCount { get; set; }
+
     /// <summary>A request or a reply has at most so many bytes.</summary>
     public int MaxLength => NumberBytes + Payload.Length + Region.Length + Sender.Length + TraceParent.Length
         + Encoding.UTF8.GetByteCount(Entity) + Encoding.UTF8.GetByteCount(Manifest);
@@ -126,6 +130,7 @@ internal sealed class CallFrame
                 case Field.Reason: frame.Reason = field.Text(); break;
                 case Field.IsOverload: frame.IsOverload = field.Bool(); break;
                 case Field.Timeout: frame.Timeout = field.Int64(); break;
+                case Field.ShardCount: frame.ShardCount = (int)field.Int64(); break;
                 case Field.NodeUid: frame.NodeUid = field.Int64(); break;
             }
         }
@@ -153,6 +158,7 @@ internal sealed class CallFrame
         Write(fields, Field.IsOverload, IsOverload ? 1 : 0);
         Write(fields, Field.NodeUid, NodeUid);
         Write(fields, Field.Timeout, Timeout);
+        Write(fields, Field.ShardCount, ShardCount);
         return bytes;
     }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Reflection;
 using System.Text;
 using Actors.Persistence;
@@ -49,6 +50,13 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
         throw tooLong.With(FailureMark.InvalidEntityId);
     }
 
+    /// <summary>The shard that Akka gives an id, except for the one hash at which its region would fail.</summary>
+    public static int ShardOf(string id, int shards) => MurmurHash.StringHash(id) switch
+    {
+        int.MinValue => 0,
+        var hash => Math.Abs(hash) % shards,
+    };
+
     public override string? EntityId(object message) => null;
 
     /// <remarks>It runs in each region that a message passes, so it also stops the messages of older nodes.</remarks>
@@ -60,14 +68,7 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
             return NoShard;
         }
 
-        try
-        {
-            return base.ShardId(entityId, messageHint);
-        }
-        catch (OverflowException) when (MurmurHash.StringHash(entityId) is int.MinValue)
-        {
-            return "0";     // Akka takes the absolute value of the hash, and its region would fail
-        }
+        return ShardOf(entityId, MaxNumberOfShards).ToString(CultureInfo.InvariantCulture);
     }
 
     private static ArgumentException Invalid(string reason, string parameter) =>

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using Actors.Calls;
@@ -6,6 +7,7 @@ using Actors.Durable;
 using Actors.Hosting.Clients;
 using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
+using Actors.Persistence.Failover;
 using Actors.Persistence.Projections;
 using Actors.Wire;
 using Akka.Actor;
@@ -120,6 +122,10 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
             TraceParent = request.TraceParent is "" ? null : request.TraceParent,
         };
         var reply = (await call.RunAsync(TimeoutOf(request), _closed.Token).ConfigureAwait(false)).Value;
+        var shards = gateway.Declared.Shards[request.Region];
+        var shard = EntityIds.ShardOf(request.Entity, shards).ToString(CultureInfo.InvariantCulture);
+        if (ActorTree.ShardIn(region, shard) is not null)
+            answer.ShardCount = shards;
         return isTell && reply is ActorIdentity ? null : reply;
     }
 

@@ -34,15 +34,19 @@ internal sealed class GatewayClientFeature(bool isThin, IEnumerable<string> topi
     private static void Start(ExtendedActorSystem system)
     {
         var router = GatewayRouter.Of(system);
-        router.Client = ClientExtension.Of(system).Client;
-        router.Client.Node.Jobs.Repeat("review the calls", SweepInterval, _ =>
+        var client = ClientExtension.Of(system).Client;
+        router.Start(client);
+        client.Node.Jobs.Repeat("review the calls", SweepInterval, _ =>
         {
             router.Sweep(SweepInterval);
             return Task.CompletedTask;
         });
     }
 
-    private HealthCheckResult Check(ActorSystem system) => GatewayRouter.Of(system).TroubleWith(topics) is { } trouble
-        ? new HealthCheckResult(isThin ? HealthStatus.Unhealthy : HealthStatus.Degraded, trouble)
-        : HealthCheckResult.Healthy();
+    private HealthCheckResult Check(ActorSystem system) => GatewayRouter.Of(system).Inspect(pool =>
+    {
+        if (pool.TroubleWith(topics) is { } trouble)
+            return new HealthCheckResult(isThin ? HealthStatus.Unhealthy : HealthStatus.Degraded, trouble);
+        return pool.TroubleWithEntities is { } missing ? HealthCheckResult.Degraded(missing) : HealthCheckResult.Healthy();
+    });
 }

@@ -28,12 +28,7 @@ internal sealed class GatewayLink : IGatewayEnd
 
     public bool IsClosed { get; set; }
 
-    /// <summary>Another cluster may have taken the address.</summary>
-    public bool IsServing => Offer.IsServing && !IsClosed && Offer.ClusterId == _router.ClusterId;
-
     public bool Has(GatewayTarget target) => target.IsTopic ? Offer.Topics.Contains(target.Name) : Offer.Regions.ContainsKey(target.Name);
-
-    public bool Serves(GatewayTarget target) => IsServing && Has(target);
 
     /// <summary>Null when the frame is on its way.</summary>
     public CallRefusal? Write(CallFrame frame)

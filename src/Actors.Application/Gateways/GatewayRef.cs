@@ -10,11 +10,13 @@ namespace Actors.Gateways;
 
 /// <summary>Stands in for a shard region or a topic on a client. It makes a frame of each call.</summary>
 /// <param name="by">Null lets the router choose the gateway.</param>
-internal sealed class GatewayRef(GatewayRouter router, GatewayTarget target, GatewayLink? by = null) : MinimalActorRef
+internal sealed class GatewayRef(GatewayRouter router, GatewayTarget target, GatewayLink? by = null) : MinimalActorRef, ICallBuffer
 {
     public override ActorPath Path => field ??= Provider.TempPath();
 
     public override IActorRefProvider Provider => router.Table.Provider;
+
+    public bool Holds(long call) => router.Holds(call);
 
     /// <summary>Sends a frame once.</summary>
     public Task<TReply> CallAsync<TReply>(CallFrame frame, TimeSpan timeout, CancellationToken cancellation) =>

@@ -15,6 +15,12 @@ internal interface ICaller : IInternalActorRef, ITracedSender
     long Number { get; }
 }
 
+/// <summary>A recipient that may keep a request in this process for a while. A request that waits there is not repeated.</summary>
+internal interface ICallBuffer
+{
+    bool Holds(long call);
+}
+
 /// <summary>Tells a caller that its request was dropped on the way to an entity.</summary>
 /// <param name="IsOverload">True for a full queue. A repetition would make that worse.</param>
 internal sealed record CallRefusal(string Reason, bool IsOverload = false);

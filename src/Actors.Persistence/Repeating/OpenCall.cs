@@ -178,6 +178,8 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
     // A repetition that is sent after a refusal could count, although the caller hears that nothing was applied.
     private void Repeat()
     {
+        if (Recipient is ICallBuffer buffer && buffer.Holds(Number))
+            return;
         _wasRepeated = true;
         Interlocked.MemoryBarrier();
         if (!_hasEnded && NextAttempt() is { } attempt)

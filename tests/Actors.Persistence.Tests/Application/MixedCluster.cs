@@ -40,6 +40,13 @@ internal sealed class MixedCluster : IAsyncDisposable
     public Task<DiaryApp> StartEmptyNodeAsync(Action<ActorsBuilder> declare) =>
         StartAsync(DiaryApp.NodeSettings(0, _seed, Path.Combine(_folder, "empty")), declare, "");
 
+    /// <summary>Starts a further node with a disk.</summary>
+    public Task<DiaryApp> StartLateNodeAsync(Action<ActorsBuilder> declare)
+    {
+        string[] own = ["Actors:Node=late", $"Actors:Address=127.0.0.1:{Ports.Free()}", $"Actors:DataDirectory={_folder}/late"];
+        return StartAsync([.. DiaryApp.SeedsAt(_seed), "Actors:InitialNodes:0=n0", .. own], declare, "");
+    }
+
     public Task<DiaryApp> StartClientAsync(Action<ActorsBuilder> declare, string hocon = "") =>
         StartAsync([.. DiaryApp.SeedsAt(_seed), $"Actors:Address=127.0.0.1:{Ports.Free()}"], declare, hocon);
 

@@ -26,8 +26,10 @@ public sealed class CallFrameTests
         var frame = Request(number: 2, "t", [3], isForwarded: true);
         frame.Reason = "w";
         frame.IsOverload = true;
+        frame.Timeout = 4;
+        frame.ShardCount = 5;
 
-        const string Expected = "0801 1002 1802 220172 2802 320174 3802 420174 4A0103 520173 5801 620170 6A0177 7001 7802";
+        const string Expected = "0801 1002 1802 220172 2802 320174 3802 420174 4A0103 520173 5801 620170 6A0177 7001 7802 800104 880105";
         Assert.Equal(Expected.Replace(" ", "", StringComparison.Ordinal), Convert.ToHexString(frame.Encode().Written));
     }
 

@@ -1,3 +1,4 @@
+using Actors.Calls;
 using Actors.Gateways;
 using Actors.Persistence.Tests.Application.Durable;
 using Actors.Replication.Operations;
@@ -95,6 +96,52 @@ public sealed class ThinClientTests : FrontEndTest
 
         Assert.Equal(HealthStatus.Unhealthy, health.Status);
         Assert.Contains("no node has 'news'", health.Description);
+    }
+
+    [Fact]
+    public async Task A_call_of_an_entity_that_no_node_has_is_neither_repeated_nor_applied_and_degrades_the_client()
+    {
+        await Cluster.StartNodeAsync(app => app.AddEntity<Tally>("tallies"));
+        var client = await Cluster.StartThinClientAsync();
+        await ServedAsync(client);
+        var router = GatewayRouter.Of(client.System);
+        var books = new GatewayRef(router, new GatewayTarget("books"));
+        var call = new OpenCall<object>(router.Table) { Recipient = books, Request = new CallFrame(), Repeats = true };
+        var reply = call.RunAsync(DiaryApp.Patience, CancellationToken.None);
+        call.Tell(new CallRefusal("try again"), ActorRefs.NoSender);
+        call.Review(AskRepeater.Of(client.System));
+
+        router.Sweep(DiaryApp.Patience);
+
+        Assert.True((await Assert.ThrowsAsync<EntityFailedException>(() => reply)).NotApplied);
+        var health = await MixedCluster.HealthAsync(client, "gateways");
+        Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.Contains("no node has 'books'", health.Description);
+    }
+
+    [Fact]
+    public async Task A_client_learns_the_node_of_each_shard_and_follows_its_move()
+    {
+        await Cluster.StartNodeAsync(Declare);
+        var client = await Cluster.StartThinClientAsync();
+        Assert.True(await HasHomesAsync(count: 1));
+
+        await Cluster.StartLateNodeAsync(Declare);
+
+        await Eventually.TrueAsync("each node is the gateway of its entities", () => HasHomesAsync(count: 2));
+
+        async Task<bool> HasHomesAsync(int count)
+        {
+            HashSet<(string Node, GatewayLink? Gateway)> homes = [];
+            foreach (var id in Enumerable.Range(0, 40).Select(number => $"{number}"))
+            {
+                var node = await client.Get<Entities<ITally>>()[id].AskRepeating(new Where());
+                homes.Add((node, GatewayRouter.Of(client.System).Inspect(pool => pool.For(new GatewayTarget("tallies"), id))));
+            }
+
+            int[] counts = [homes.Count, homes.DistinctBy(home => home.Node).Count(), homes.DistinctBy(home => home.Gateway).Count()];
+            return counts.All(each => each == count);
+        }
     }
 
     [Fact]

@@ -1,11 +1,29 @@
 using Actors.Hosting.Projections;
+using Actors.Persistence.Tests.Application;
 using Actors.Replication;
 using Actors.Typed;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Persistence.Tests;
 
 public sealed class DiskReserveTests
 {
+    [Theory, Gate]
+    [InlineData(32L << 20, HealthStatus.Healthy)]
+    [InlineData(1L << 50, HealthStatus.Degraded)]
+    public async Task A_node_is_degraded_while_its_disk_is_full(long reserve, HealthStatus expected)
+    {
+        await using var cluster = new MixedCluster();
+
+        var node = await cluster.StartProgramAsync(isNode: true, builder =>
+        {
+            builder.Configuration["Actors:DiskReserve"] = $"{reserve}";
+            builder.AddActors("diary", _ => { });
+        });
+
+        Assert.Equal(expected, (await MixedCluster.HealthAsync(node, "disk")).Status);
+    }
+
     [Fact]
     public void A_full_journal_takes_only_deletions_its_layout_the_roster_and_subscriptions() => Assert.Equal(
         [

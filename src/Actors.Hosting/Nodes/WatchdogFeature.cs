@@ -6,6 +6,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Storage;
 using Akka.Actor;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Hosting;
 
@@ -15,6 +16,13 @@ internal sealed class WatchdogFeature : NodeFeature
     private static readonly TimeSpan LogSizeInterval = TimeSpan.FromSeconds(5);
 
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Replication, Start)];
+
+    // It fails no probe, because a full node still reads and deletes.
+    public override IEnumerable<FeatureCheck> HealthChecks => [new("disk", CheckDisk)];
+
+    private static HealthCheckResult CheckDisk(ActorSystem system) => ReplicationExtension.Of(system).Files?.Volume.Level >= SpaceLevel.Full
+        ? HealthCheckResult.Degraded("the disk is full, except for actors.disk-reserve: delete data, or enlarge the volume")
+        : HealthCheckResult.Healthy();
 
     private static void Start(ActorSystem system)
     {

@@ -4,7 +4,7 @@ using Actors.Broadcast;
 
 namespace Actors.Tests.Manual;
 
-/// <summary>The table of guarantees and costs in <c>docs/messaging/broadcast.md</c>.</summary>
+/// <summary>The table of guarantees and costs in <c>src/Actors/Broadcast/README.md</c>.</summary>
 public sealed class BroadcastPageTests
 {
     private const string Begin = "<!-- generated: BroadcastPageTests -->\n", End = "<!-- end -->";
@@ -13,7 +13,7 @@ public sealed class BroadcastPageTests
     [Fact]
     public void The_table_says_what_the_specifications_say()
     {
-        var file = ManualPage.FileOf("docs/messaging/broadcast.md");
+        var file = ManualPage.FileOf("src/Actors/Broadcast/README.md");
         var text = File.ReadAllText(file);
         var (from, to) = (text.IndexOf(Begin, StringComparison.Ordinal) + Begin.Length, text.IndexOf(End, StringComparison.Ordinal));
         var table = Table();

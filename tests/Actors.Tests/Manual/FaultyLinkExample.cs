@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace Actors.Tests.Manual;
 
-/// <summary>The example in <c>docs/develop/simulator.md</c>.</summary>
+/// <summary>The example in <c>src/Actors.TestKit/README.md</c>.</summary>
 public class FaultyLinkExample() : Akka.TestKit.Xunit2.TestKit("akka.test.single-expect-default = 30s")
 {
     [Fact]

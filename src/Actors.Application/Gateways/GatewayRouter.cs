@@ -33,7 +33,10 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
     public GatewayLink? Choose(GatewayTarget target, GatewayLink? before, bool stays)
     {
         lock (_lock)
-            return stays && before is not null && _pool.Serves(before, target) ? before : _pool.After(before, target);
+        {
+            var stillServes = before is not null && _pool.Serves(before, target);
+            return stays && stillServes ? before : _pool.After(before, target);
+        }
     }
 
     public bool Holds(long call)

@@ -71,7 +71,7 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
     {
         if (ev is not InboundPayload frame)
         {
-            _end.TrySetResult($"it has closed the connection{(HasAnswered ? "" : "; compare actors.tls on both sides, then see its log")}");
+            _end.TrySetResult($"it has closed the connection{(HasAnswered ? "" : "; unless it is starting, compare actors.tls on both sides")}");
             return;
         }
 

@@ -4,7 +4,9 @@ using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Configuration;
 using Akka.Hosting;
+using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Actors.Hosting;
 
@@ -24,6 +26,14 @@ internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider
 
     private Config Config => akka.Hocon();
 
+    // On a developer's machine, an address without further settings only gives front ends a fixed port.
+    private bool IsAlone => Array.FindAll(SignsOfCluster, name => Config.HasPath($"actors.{name}")) switch
+    {
+        [] => true,
+        ["address"] => !Config.HasPath("actors.cluster") && services.GetService<IHostEnvironment>()?.IsDevelopment() is true,
+        _ => false,
+    };
+
     private bool HasRemoting => akka.ActorRefProvider.HasValue
         ? akka.ActorRefProvider.Value is not ProviderSelection.Local
         : ProviderInHocon("cluster") || ProviderInHocon("remote");
@@ -37,7 +47,7 @@ internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider
         if (plan.Kind is not null)
             throw new ConfigurationException("the node is added twice: remove WithDevelopmentNode, WithReplicatedNode or WithReplication");
         plan = plan.On(services.GetService<NodePlatform>() ?? plan.Platform);
-        if (!SignsOfCluster.Any(name => Config.HasPath($"actors.{name}")))
+        if (IsAlone)
         {
             DevelopmentFeature.RequireDevelopment(services, Advice);
             if (HasCluster)     // other members may join, and die
@@ -70,6 +80,10 @@ internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider
 
     // After it, a node adds its role.
     private static AkkaSettings Clustering() => new(builder => builder.WithClustering());
+
+    private static AkkaSettings RemotingAt(NodeAddress address) => address.IsLoopback
+        ? new(builder => builder.WithRemoting(address.Host, address.Port))
+        : throw new ConfigurationException($"actors.address = {address}: give a development node a loopback address, or {Advice}");
 
     private DiskNodeFeature Node(ReplicationOptions options)
     {
@@ -105,6 +119,8 @@ internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider
     private IEnumerable<NodeFeature> SingleNode(Config settings)
     {
         var options = ReplicationOptions.ReadUnchecked(settings.WithFallback(DevelopmentFeature.Names), stateMachines: null);
-        return [Clustering(), .. DevelopmentFeature.Of(options, configure, Advice).WithParts()];
+        NodeFeature[] remoting = options.Address.Length > 0 ? [RemotingAt(options.AddressOf("actors.address", options.Address))] : [];
+        options.Address = "";
+        return [.. remoting, Clustering(), .. DevelopmentFeature.Of(options, configure, Advice).WithParts()];
     }
 }

@@ -40,6 +40,11 @@ internal sealed class MixedCluster : IAsyncDisposable
     public Task<DiaryApp> StartEmptyNodeAsync(Action<ActorsBuilder> declare) =>
         StartAsync(DiaryApp.NodeSettings(0, _seed, Path.Combine(_folder, "empty")), declare, "");
 
+    public Task<DiaryApp> StartDevelopmentNodeAsync(Action<ActorsBuilder> declare) => StartAsync(
+        [$"Actors:Address=127.0.0.1:{_seed[0]}", $"Actors:DataDirectory={_folder}", $"Actors:Http:Port={Ports.Free()}"],
+        builder => builder.AddActors("diary", declare),
+        "Development");
+
     /// <summary>Starts a further node with a disk.</summary>
     public Task<DiaryApp> StartLateNodeAsync(Action<ActorsBuilder> declare)
     {
@@ -79,9 +84,9 @@ internal sealed class MixedCluster : IAsyncDisposable
             declare(all.ConfigureAkka(akka => akka.AddHocon($"{Hocon}\n{hocon}", HoconAddMode.Prepend))))
             .Services.AddSingleton(Service.GetType(), Service));
 
-    private async Task<DiaryApp> StartAsync(string[] settings, Action<WebApplicationBuilder> add)
+    private async Task<DiaryApp> StartAsync(string[] settings, Action<WebApplicationBuilder> add, string environment = "Production")
     {
-        var app = new DiaryApp("Production", settings, add);
+        var app = new DiaryApp(environment, settings, add);
         _apps.Add(app);
         await Task.Run(app.StartAsync);
         return app;

@@ -26,6 +26,6 @@ public sealed class CartTests
         Assert.Equal(["apples"], cart!.Items);
     }
 
-    private WebApplicationFactory<Program> Start() =>
-        new WebApplicationFactory<Program>().WithWebHostBuilder(host => host.ConfigureServices(services => services.AddTestNode(_store)));
+    private WebApplicationFactory<Cart> Start() =>
+        new WebApplicationFactory<Cart>().WithWebHostBuilder(host => host.ConfigureServices(services => services.AddTestNode(_store)));
 }

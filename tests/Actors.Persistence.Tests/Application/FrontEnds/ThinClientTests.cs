@@ -72,6 +72,19 @@ public sealed class ThinClientTests : FrontEndTest
         Assert.Equal(["a"], (await write).Lines);
     }
 
+    [Fact]
+    public async Task A_client_finds_a_development_node_at_its_address_also_after_a_restart()
+    {
+        var tally = (await Cluster.StartThinClientAsync()).Get<Entities<ITally>>()["a"];
+        var node = await Cluster.StartDevelopmentNodeAsync(app => app.AddEntity<Tally>("tallies"));
+        var address = await tally.Ask(new Where());
+
+        await Cluster.StopAsync(node);
+        await Cluster.StartDevelopmentNodeAsync(app => app.AddEntity<Tally>("tallies"));
+
+        Assert.Equal(address, await tally.Ask(new Where()));
+    }
+
     [Theory]
     [InlineData("diary", false, "0.4.0 or later")]
     [InlineData("billing", true, "the nodes run the application 'diary'")]

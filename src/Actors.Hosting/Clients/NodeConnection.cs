@@ -71,7 +71,7 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
     {
         if (ev is not InboundPayload frame)
         {
-            _end.TrySetResult($"it has closed the connection{(HasAnswered ? "" : "; unless it is starting, compare actors.tls on both sides")}");
+            _end.TrySetResult($"it has closed the connection{(HasAnswered ? "" : "; unless it is starting, compare its actors.tls")}");
             return;
         }
 

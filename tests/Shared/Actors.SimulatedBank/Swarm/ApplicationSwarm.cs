@@ -122,12 +122,12 @@ public sealed class ApplicationSwarm
     {
         var nodes = _cluster.Nodes.ToArray();
         _random.Shuffle(nodes);
-        var welcomed = new TaskCompletionSource();
-        _witness.OnJoin = () => welcomed.TrySetResult();
+        var welcomed = new TaskCompletionSource<SimulatedNode>();
+        _witness.OnJoin = contact => welcomed.TrySetResult(contact ?? nodes[1]);
         await _cluster.InjectAsync(FaultKind.Crash, TimeSpan.FromMilliseconds(_random.Next(4_000)), nodes[0]);
-        await welcomed.Task.WaitAsync(TimeSpan.FromMinutes(2));
+        var contact = await welcomed.Task.WaitAsync(TimeSpan.FromMinutes(2));
         var kind = _random.GetItems([FaultKind.Crash, FaultKind.PowerLoss, FaultKind.Isolate], 1)[0];
-        await _cluster.InjectAsync(kind, TimeSpan.FromMilliseconds(_random.Next(8_000)), nodes[1]);
+        await _cluster.InjectAsync(kind, TimeSpan.FromMilliseconds(_random.Next(8_000)), contact);
     }
 
     private async Task UseAsync(SimulatedNode node, string id)

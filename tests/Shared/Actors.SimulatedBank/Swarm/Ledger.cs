@@ -83,12 +83,14 @@ internal sealed class NewsListener(Topic<Append> news, Witness witness, Simulate
     }
 }
 
-internal sealed class JoinListener(ActorSystem system, Witness witness) : BackgroundService
+internal sealed class JoinListener(ActorSystem system, Witness witness, SimulatedNode node) : BackgroundService
 {
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        while (Akka.Cluster.Cluster.Get(system).State.Members.IsEmpty)
+        var cluster = Akka.Cluster.Cluster.Get(system);
+        witness.NodeAt[cluster.SelfAddress] = node;
+        while (cluster.State.Members.IsEmpty)
             await Task.Delay(5, stoppingToken);
-        witness.OnJoin?.Invoke();
+        witness.OnJoin?.Invoke(cluster.State.SeenBy.Select(witness.NodeAt.GetValueOrDefault).Except([node]).MinBy(each => each?.Name));
     }
 }

@@ -1,3 +1,6 @@
+using Actors.Simulator;
+using Akka.Actor;
+
 namespace Actors.SimulatedBank;
 
 /// <summary>A property of the swarm does not hold.</summary>
@@ -26,8 +29,10 @@ public sealed class Witness(Action<string> log)
     /// <summary>The holds that were charged, by the ids of their effects.</summary>
     public Dictionary<Guid, int> Charges { get; } = [];
 
-    /// <summary>Called when a process becomes a member of an Akka cluster.</summary>
-    public Action? OnJoin { get; set; }
+    public Dictionary<Address, SimulatedNode> NodeAt { get; } = [];
+
+    /// <summary>Called when a process joins an Akka cluster, with the member that has welcomed it; null for a founder.</summary>
+    public Action<SimulatedNode?>? OnJoin { get; set; }
 
     public void Require(bool holds, string property, string detail)
     {

@@ -5,7 +5,6 @@ using Actors.Typed;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using AppNamespace;
-using Microsoft.Extensions.Configuration;
 
 namespace Actors.Simulator.Tests;
 

@@ -80,7 +80,10 @@ public sealed class SimDisk
     internal TimeSpan? SyncingSince => _syncEnds > _node.World.Now ? new TimeSpan(_syncBegan) : null;
 
     /// <summary>The longest of the last syncs that have ended.</summary>
-    internal TimeSpan LatestSync => new(_latest.Where(sync => sync.Ends <= _node.World.Now).Select(sync => sync.Takes).Append(0).Max());
+    internal TimeSpan LatestSync => LatestSyncAt(new TimeSpan(_node.World.Now));
+
+    internal TimeSpan LatestSyncAt(TimeSpan time) =>
+        new(_latest.Where(sync => sync.Ends <= time.Ticks).Select(sync => sync.Takes).Append(0).Max());
 
     /// <summary>Syncs that begin within <paramref name="duration"/> take until its end or longer.</summary>
     public void Stall(TimeSpan duration)

@@ -341,7 +341,10 @@ internal sealed class GroupInvariants
         var node = _simulation.Node(sender.Node);
         if (node.Disk.SyncingSince is not { } began || node.CurrentLife is not { } life || life.PausedUntil > began.Ticks)
             return;
-        var sync = new TimeSpan(Math.Max(_reportedSyncs.GetValueOrDefault(epoch), node.Disk.LatestSync.Ticks));
+
+        // A simulated sync notes its end in advance, by the node's clock. If that clock then speeds up, the node sees the end too early.
+        var early = (_simulation.Now - began) * _settings.MaxClockDrift;
+        var sync = new TimeSpan(Math.Max(_reportedSyncs.GetValueOrDefault(epoch), node.Disk.LatestSyncAt(_simulation.Now + early).Ticks));
         var patience = Storage.SyncTimes.Stretch(_settings.KickAfter, sync * (1 + SwarmScenarios.ClockDrift(_settings)));
         var waits = _simulation.Now - began - _blockedInSync.GetValueOrDefault((sender.Node, began));
         var limit = (patience * 1.05 + 2 * _settings.HeartbeatInterval) / (1 - SwarmScenarios.ClockDrift(_settings));

@@ -15,6 +15,7 @@ public sealed class FailedSeedsTests
     [InlineData("full-disks", 461567406)]   // the same in a chain
     [InlineData("full-disks", 439335000)]   // a member that fetched the state counted as room, so a full one got the data
     [InlineData("full-disks", 173854542)]   // late answers of a learner made the primary send all its entries again
+    [InlineData("primary-backup", 7720079)] // a clock that sped up during a stalled sync saw its end before the check did
     [InlineData("cluster", 7710134)]        // a restarted member of a log took the answer to its earlier incarnation for its own
     [InlineData("broadcast", 50)]           // a cut dropped waiting messages without a word
     [InlineData("broadcast", 80)]           // a member gave up its state while the givers were only behind

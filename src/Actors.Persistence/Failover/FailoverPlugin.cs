@@ -24,6 +24,7 @@ internal sealed class FailoverPlugin(ActorSystem system, Gates gates) : ActorPro
         var cell = (ActorCell)context;
         HandOffRepeater.StartIfWorker(actor, cell, gates.Singletons);
         StateWriteRepeater.StartIfWriter(actor, cell);
+        ReconnectStrategy.SetIfEndpoint(actor, cell);
         if (actor is ShardRegion)
             LateDeallocationGuard.Wrap(cell);
         if (cell.Mailbox is { } mailbox && MailboxQueues.Find<GatedQueue>(mailbox) is null)

@@ -15,6 +15,7 @@ internal static class FailoverSettings
     private const string Timeout = "akka.cluster.fast-failover.timeout";
     private const string Provider = "akka.cluster.downing-provider-class";
     private const string Identification = "akka.cluster.singleton-proxy.singleton-identification-interval";
+    private const string Delivery = "akka.remote.initial-system-message-delivery-timeout";
     public const string Order =
         "call WithFastFailover() after the clustering, WithReplicatedPersistence() and your own HOCON, or set FastFailover in its place";
 
@@ -44,7 +45,11 @@ internal static class FailoverSettings
         Set(Provider, NameOf(typeof(RosterDowning)));
         if (config.GetString(Identification, "1s") == "1s")     // this timer runs only while a proxy looks for its singleton
             Set(Identification, "200ms");
+        if (config.GetString(Delivery, "3 m") == "3 m")         // after that, a partition without a quorum would end in quarantines
+            Set(Delivery, "2 d");
         NodeRole.Add(builder, AkkaMembers.Role);
+        if (ReconnectStrategy.IsPossible)
+            NodeRole.Add(builder, ReconnectStrategy.Role);
 
         void Set(string key, string? value) => builder.AddHocon($"{key} = {JsonSerializer.Serialize(value ?? "")}", HoconAddMode.Prepend);
     }

@@ -68,6 +68,8 @@ internal sealed class FastFailover : IExtension
         _health = new FailoverHealth(_renewer, gates, _members, joinGuard, _clock, _log);
         if (!GossipAccelerator.IsPossible || !HeldJoins.IsPossible || !FailoverPlugin.CanRepeat)
             _log.Warning("failovers take some seconds longer with {0}: update Actors.Persistence", VersionNames.OfAkka);
+        if (!ReconnectStrategy.IsPossible)
+            _log.Warning("death watch may be wrong after a partition with {0}: update Actors.Persistence", VersionNames.OfAkka);
 
         _members.Dropped += OnDropped;
         _members.Published += OnPublished;

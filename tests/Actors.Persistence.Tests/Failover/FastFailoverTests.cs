@@ -63,7 +63,7 @@ public sealed class FastFailoverTests
         var config = builder.AddHocon("akka.cluster.downing-provider-class = \"\"", HoconAddMode.Prepend).WithFastFailover().Configuration;
 
         Assert.True(string.IsNullOrEmpty(config.Value.GetString(RosterDowning.ResolverKey)));
-        Assert.Equal(["web", AkkaMembers.Role], config.Value.GetStringList("akka.cluster.roles"));
+        Assert.Equal(["web", AkkaMembers.Role, ReconnectStrategy.Role], config.Value.GetStringList("akka.cluster.roles"));
     }
 
     [Fact]

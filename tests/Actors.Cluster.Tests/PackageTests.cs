@@ -191,7 +191,10 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     {
         var program = await BuildFromPackagesAsync("Actors.Sample");
         string[] used =
-            ["actors", "actors.application", "actors.hosting", "actors.hosting.http", "actors.persistence", "actors.storage.rocksdb"];
+        [
+            "actors", "actors.application", "actors.contracts", "actors.hosting", "actors.hosting.http", "actors.persistence",
+            "actors.storage.rocksdb",
+        ];
         Assert.Equal(used, Directory.EnumerateDirectories(_scratch.File("packages"), "actors*").Select(Path.GetFileName).Order());
         Assert.All(Directory.GetFiles(_scratch.File("bin/runtimes"), "*rocksdb*", SearchOption.AllDirectories), file => Assert.Contains("/linux-x64/", file, StringComparison.Ordinal));
 

@@ -163,10 +163,23 @@ internal sealed class TestNetwork : IDisposable
     }
 
     /// <summary>Each answer costs 1 MB of a budget.</summary>
+    /// <remarks>A real edge pays while it connects, and .NET reports each failure of that as a connection error.</remarks>
+    private static async Task ConnectAsync(Portion portion)
+    {
+        try
+        {
+            await portion.TakeAsync(1_000_000);
+        }
+        catch (BudgetSpentException e)
+        {
+            throw new HttpRequestException(HttpRequestError.ConnectionError, e.Message, e);
+        }
+    }
+
     private async Task<HttpResponseMessage> AnswerAsync(SimProcess from, HttpRequestMessage request, Portion? portion, CancellationToken cancellation)
     {
         if (portion is not null)
-            await portion.TakeAsync(1_000_000);
+            await ConnectAsync(portion);
         portion?.Received(1_000_000);
         var asked = new Asked(from.Context.Id.Value, request);
         Asked.Add(asked);

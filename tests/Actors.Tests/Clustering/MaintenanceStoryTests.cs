@@ -165,6 +165,30 @@ public sealed class MaintenanceStoryTests
         cluster.Settle();
     }
 
+    [Theory, Gate]
+    [InlineData("n1")]
+    [InlineData("n2")]
+    [InlineData("n3")]
+    public void A_living_node_keeps_its_name_while_a_second_process_cannot_hear_it(string name)
+    {
+        using var cluster = Written(Shop(3));
+        var original = cluster[name];
+
+        var second = cluster.Add(name, address: "elsewhere");
+        cluster.Simulation.Network.CutOneWay(original.Machine.Id, second.Machine.Id);
+        cluster.Wait(20);
+
+        Assert.True(cluster.Root.IsLastStart(original.Local.Card));
+        Assert.NotEmpty(second.Local.Condition);
+        cluster.Simulation.Network.Heal();
+        cluster.Wait(5);
+
+        Assert.Contains($"a node with this name runs at {name}", second.Refusal, StringComparison.Ordinal);
+        Assert.Null(original.Refusal);
+        cluster.Settle();
+        cluster.ShouldRead("kept");
+    }
+
     [Fact, Gate]
     public void A_decommissioned_folder_is_refused_and_its_name_returns_with_an_empty_disk()
     {

@@ -48,7 +48,10 @@ internal sealed class Admission(LocalRoot local, RootStore store)
     }
 
     /// <summary>The address of a process that must be silent before this one takes its name; usually null.</summary>
-    public string? RivalAt(TimeSpan now) => _rival is var (card, since) && now - since < RivalPatience ? card.Address : null;
+    public string? RivalAddress => _rival?.Card.Address;
+
+    /// <summary>True while that process gets time to answer. Afterwards, the leader of the root decides whether it is silent.</summary>
+    public bool AwaitsRival(TimeSpan now) => now - _rival?.Since < RivalPatience;
 
     /// <summary>The refusal when this answer is from a living process that has the name.</summary>
     public string? WhySecond(Greeting answer) =>

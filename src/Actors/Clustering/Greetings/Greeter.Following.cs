@@ -97,7 +97,7 @@ internal sealed partial class Greeter
     {
         // Without reports, a node counts as down, and loses its copies in the end.
         var hasBadDisk = _disk.IsStuck || _local.Damage is { HasStoppedReplicas: true };
-        var isFit = _local.Refusal is null && _admission.RivalAt(Now) is null && !hasBadDisk;
+        var isFit = _local.Refusal is null && !_admission.AwaitsRival(Now) && !hasBadDisk;
         var report = isFit ? _report.Make(Now) : null;
         var content = RootFields.Encode((Bare with { Report = report, LeadsRoot = _local.LeadsRoot }).Write);
         if (isDue || !content.AsSpan().SequenceEqual(_reported))
@@ -239,6 +239,8 @@ internal sealed partial class Greeter
 
         if (copy.Node(_node.Id) is { IsDead: true, State: NodeState.Draining })
             return $"the name {_node.Id} is free again when its decommission has ended";
+        if (_admission.RivalAddress is { } rival)
+            return $"the name {_node.Id} is free when the node at {rival} has stopped";
         if (!_local.IsRegistered && _local.Nodes.Count > RootRules.MaxNodes)
             return $"{_node.Id} cannot join: a cluster has at most {RootRules.MaxNodes} nodes";
         return !copy.Cluster.IsSettled && copy.Awaited.ToList() is [_, ..] awaited

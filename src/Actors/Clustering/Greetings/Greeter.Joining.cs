@@ -106,7 +106,7 @@ internal sealed partial class Greeter
     {
         if (nodes.Find(card => card.Name == _node.Id) is { } namesake)
             _admission.Compare(namesake, Now);
-        if (_admission.RivalAt(Now) is not null || _local.Refusal is not null || nodes[0].Name == _node.Id)
+        if (_admission.AwaitsRival(Now) || _local.Refusal is not null || nodes[0].Name == _node.Id)
             return;
         nodes.ForEach(card => _book.Hear(card, isOwnWord: false));
         Agree(identity);

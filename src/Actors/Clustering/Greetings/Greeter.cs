@@ -177,7 +177,7 @@ internal sealed partial class Greeter
     /// <summary>Greets, and returns the time until the next call.</summary>
     private TimeSpan Tick()
     {
-        if (_local.Refusal is null && _admission.RivalAt(Now) is { } rival)
+        if (_local.Refusal is null && _admission.RivalAddress is { } rival)
             Search(rival);
         var greeted = _local.Identity is null ? TickWithoutId() : TickWithId();
         Describe();

@@ -37,11 +37,16 @@ internal sealed class RootKeeper
     /// <summary>Notes that this node's replica has applied a change.</summary>
     public void OnApplied() => _isBehind = true;
 
-    /// <summary>Takes the report in a greeting, unless a later one has overtaken it. Returns true when it may change the root.</summary>
+    /// <summary>Takes the report in a greeting, unless it is old or its name is in use. Returns true when it may change the root.</summary>
     public bool Hear(Reporter node, long number)
     {
-        if (_heard.TryGetValue(node.Card.Name, out var before) && before.Node.Card.IsSameRun(node.Card) && before.Number > number)
-            return false;
+        if (_heard.TryGetValue(node.Card.Name, out var before))
+        {
+            var isOvertaken = before.Node.Card.IsSameRun(node.Card) && before.Number > number;
+            if (isOvertaken || KeepsName(before, node.Card))
+                return false;
+        }
+
         _heard = _heard.SetItem(node.Card.Name, new Heard(node, number, _time.GetTimestamp()));
         return node.Report is not { Recalled: [], Held: [], Offers: [], Leads: [] } || RootRules.Registered(_local.Copy, node) is not null;
     }
@@ -51,6 +56,14 @@ internal sealed class RootKeeper
     {
         _hasNews = true;
         _record();
+    }
+
+    // A second process asks the node with its name itself, but on a busy machine the answer can come too late.
+    private bool KeepsName(Heard incumbent, NodeCard newcomer)
+    {
+        var card = incumbent.Node.Card;
+        var isSecondProcess = newcomer.Incarnation != card.Incarnation && newcomer.Address != card.Address;
+        return isSecondProcess && _local.Copy.IsLastStart(card) && _time.GetElapsedTime(incumbent.At) < DownAfter;
     }
 
     // Without news the root gets no request, so it stays idle.

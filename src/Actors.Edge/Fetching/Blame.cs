@@ -19,6 +19,8 @@ internal static class Blame
     /// <summary>An open connection was reset, or has timed out.</summary>
     public static bool IsCut(Exception error) => error.InnerException is IOException { InnerException: SocketException };
 
+    public static bool IsBudgetSpent(Exception error) => error.GetBaseException() is BudgetSpentException;
+
     /// <summary>The origin has got no byte of the request.</summary>
     /// <remarks>With <c>Expect</c>, .NET sends a request again after a lost connection. So an earlier try may have arrived.</remarks>
     public static bool IsUnsent(Exception error, OutgoingRequest request) => IsUnreached(error) && request.Headers.Expect.Count == 0;
@@ -40,7 +42,7 @@ internal static class Blame
             return false;
         var kind = (error as HttpRequestException)?.HttpRequestError;
         if (kind is HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError
-            || error.InnerException is TimeoutException || error.GetBaseException() is BudgetSpentException)
+            || error.InnerException is TimeoutException || IsBudgetSpent(error))
             return true;
 
         // The viewer has asked for gRPC, which the origin need not speak.

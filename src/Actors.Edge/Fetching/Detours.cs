@@ -40,7 +40,7 @@ internal sealed class Detours(NetworkNode node, Follower follower, Origins origi
         }
         catch (Exception e) when (Blame.IsUnsent(e, request) || (request.MayRepeat && Blame.IsCut(e)))
         {
-            if (e.GetBaseException() is BudgetSpentException || RelayFor(request, visit.Route) is not { } next)
+            if (Blame.IsBudgetSpent(e) || RelayFor(request, visit.Route) is not { } next)
                 throw;
             return await neighbours.RelayAsync(request, visit, next, cancellation);
         }

@@ -100,7 +100,7 @@ internal sealed class Origins(
                 if (origin == sticky && Blame.IsUnreached(e))
                     staysSticky = false;
             }
-            catch (Exception e) when (hasTimedOut && e.GetBaseException() is not BudgetSpentException)
+            catch (Exception e) when (hasTimedOut && !Blame.IsBudgetSpent(e))
             {
                 throw new OriginTimeoutException();
             }
@@ -181,7 +181,7 @@ internal sealed class Origins(
             Failed(limit.IsCancellationRequested
                 ? $"no answer within {(Now - began).TotalSeconds:0.#} s"
                 : Blame.Describe(e, isWrite: !request.MayRepeat));
-            if (e.GetBaseException() is not BudgetSpentException)
+            if (!Blame.IsBudgetSpent(e))
                 JudgePath(e);
             if (limit.IsCancellationRequested && !cancellation.IsCancellationRequested)
                 throw new OriginTimeoutException();

@@ -45,8 +45,7 @@ internal static class FailoverSettings
         Set(Provider, NameOf(typeof(RosterDowning)));
         if (config.GetString(Identification, "1s") == "1s")     // this timer runs only while a proxy looks for its singleton
             Set(Identification, "200ms");
-        if (config.GetString(Delivery, "3 m") == "3 m")         // after that, a partition without a quorum would end in quarantines
-            Set(Delivery, "2 d");
+        builder.AddHocon($"{Delivery} = 2 d", HoconAddMode.Append);     // after that, a partition without a quorum ends in quarantines
         NodeRole.Add(builder, AkkaMembers.Role);
         if (ReconnectStrategy.IsPossible)
             NodeRole.Add(builder, ReconnectStrategy.Role);

@@ -67,6 +67,15 @@ public sealed class FastFailoverTests
     }
 
     [Fact]
+    public void The_application_can_restore_the_timeout_of_Akka_for_system_messages()
+    {
+        const string Key = "akka.remote.initial-system-message-delivery-timeout";
+        var builder = Builder().WithClustering().WithReplicatedPersistence().AddHocon($"{Key} = 3 m", HoconAddMode.Append);
+
+        Assert.Equal(TimeSpan.FromMinutes(3), builder.WithFastFailover().Configuration.Value.GetTimeSpan(Key));
+    }
+
+    [Fact]
     public void The_call_is_refused_before_the_clustering_or_the_journal_and_beside_another_default_mailbox()
     {
         var own = Builder().AddHocon("akka.actor.default-mailbox.mailbox-type = Mine", HoconAddMode.Prepend).WithClustering();

@@ -3,6 +3,7 @@ using Actors.Carts;
 namespace Actors.Persistence.Tests;
 
 /// <summary>The sample, with real processes that are killed.</summary>
+[Collection(nameof(RealProcesses))]
 public sealed class CartsTests
 {
     [LongFact]

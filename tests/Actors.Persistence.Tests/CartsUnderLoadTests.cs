@@ -7,6 +7,7 @@ using Xunit.Abstractions;
 namespace Actors.Persistence.Tests;
 
 /// <summary>Each node of the sample writes to all carts while nodes are killed. One round of kills runs, or more rounds for <c>CARTS_SECONDS</c>.</summary>
+[Collection(nameof(RealProcesses))]
 public sealed class CartsUnderLoadTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly string[] Carts = [.. Enumerable.Range(1, 30).Select(cart => $"{cart}")];

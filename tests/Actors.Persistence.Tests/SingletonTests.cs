@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace Actors.Persistence.Tests;
 
 /// <summary>A singleton with the lease on three real processes, while their network is cut.</summary>
+[Collection(nameof(RealProcesses))]
 public sealed class SingletonTests(ITestOutputHelper output)
 {
     private const string Times = """

@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace Actors.Persistence.Tests.NamedTypes;
 
 /// <summary>Three processes change to declared names, one at a time, while each of them writes to all carts.</summary>
+[Collection(nameof(RealProcesses))]
 public sealed class RollOutTests(ITestOutputHelper output) : IDisposable
 {
     private const int ItemsInEachStep = 20;

@@ -6,6 +6,9 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
 skips_nothing=${CI:-false}
 export CI=true
 
+# The SDK's programs end before profiles of their running code repay their cost. Nodes and tests switch them off themselves.
+export DOTNET_TieredPGO=0
+
 # Steps run side by side, so their results are collected in files.
 scratch=$(mktemp -d) || exit 1
 trap 'rm -rf "$scratch"' EXIT
@@ -68,7 +71,8 @@ require_parts() {
   done
 }
 
-build() { dotnet build Actors.sln --nologo -v minimal "$@"; }
+# The compiler keeps most of what it allocates, so it collects only after each 256 MB.
+build() { DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x10000000 dotnet build Actors.sln --nologo -v minimal "$@"; }
 
 # tests ARGUMENT...: dotnet test. It also fails when no test ran, and when a test was skipped.
 tests() {

@@ -67,6 +67,25 @@ public sealed class LossStoryTests
     }
 
     [Fact]
+    public void A_survivor_with_its_own_uncommitted_removal_belongs_to_the_group_again()
+    {
+        using var story = new Story(3).Begin();
+        var survivor = story.Primary;
+        var cut = story.Simulation.Network.Isolate(survivor);
+        story.BeginChange(survivor, join: false, member: survivor);
+        story.Repeatedly(() => story.Status(survivor).Role is ReplicaRole.Candidate);
+        Assert.DoesNotContain(survivor, story.Status(survivor).Nodes);
+
+        story.GoOnFrom(survivor);
+        story.Repeatedly(() => story.Status(survivor).Role is ReplicaRole.Primary);
+        cut.End();
+        story.Whole();
+
+        Assert.Equal([N1, N2, N3], story.Status(survivor).Nodes.Order());
+        Assert.Equal("", story.Change(survivor, join: false));
+    }
+
+    [Fact]
     public void When_both_sides_have_accepted_a_loss_neither_serves_until_an_operator_chooses()
     {
         using var story = new Story(4).Begin();

@@ -30,6 +30,7 @@ public sealed class FailedSeedsTests
     [InlineData("cluster", 22655)]          // a node kept a copy of which the root had never heard
     [InlineData("cluster", 1201169)]        // the check remembered a first entry that was never durable
     [InlineData("cluster", 216582254)]      // an image from a node's first moments forgot its refusal at its next start
+    [InlineData("cluster", 321170319)]      // the survivor of an accepted loss was not among its group's nodes, so copies moved endlessly
     [InlineData("primary-backup", 270824673)]   // the check took the refusal of a stale read for an answer as of index 0
     [InlineData("primary-backup", 319664381)]   // the swarm expected five nodes to survive two lost disks while a third node had stopped
     public Task A_seed_that_has_failed_passes(string protocol, long seed)

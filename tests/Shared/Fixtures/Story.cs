@@ -173,10 +173,17 @@ internal sealed class Story : IDisposable
     /// </summary>
     public string Change(NodeId node, bool join, NodeId? member = null)
     {
+        var answer = BeginChange(node, join, member);
+        Simulation.RunUntil(() => answer() is not null, Patience);
+        return answer()!;
+    }
+
+    /// <summary>The result gives the member's answer, or null until it has come.</summary>
+    public Func<string?> BeginChange(NodeId node, bool join, NodeId? member = null)
+    {
         string? refusal = null;
         _group.ClientOn(member ?? Primary)(new ChangeMembers(member ?? Primary, node, join, r => refusal = r));
-        Simulation.RunUntil(() => refusal is not null, Patience);
-        return refusal!;
+        return () => refusal;
     }
 
     /// <summary>Asks the leader to change the group's mode. Returns an empty text, or the refusal.</summary>

@@ -33,7 +33,7 @@ internal sealed partial class PrimaryBackupReplica
         var position = new LogPosition(new Epoch(latest + EpochsSkipped + _random.Next(EpochsDrawn)), _log.Last.Index + 1);
         var self = Id.IsNone ? new MemberId(_environment.Node, _environment.Incarnation, position) : Id;
         var losses = AcceptedLosses.Union(known, [new Loss(position, 0)]);
-        var view = new View([self], []) { Nodes = m.Start?.Nodes ?? Nodes };
+        var view = new View([self], []) { Nodes = WithOwnNode(m.Start?.Nodes ?? Nodes) };
         var record = new ViewRecord(view, _settings.Commit, GroupLimits.Of(_settings)) { Losses = losses };
         var draft = new EntryDraft(EntryKind.View, default, 0, 0, default, record.Encode());
         var entry = LogEntry.Create(position, _log.LastHash, Math.Max(_logTime.Now, _log.LastTimestamp), draft);
@@ -48,6 +48,10 @@ internal sealed partial class PrimaryBackupReplica
     }
 
     private IReadOnlyList<Loss> WithLoss(Loss loss) => [.. _losses.TakeLast(ViewRecord.MaxLosses - 1), loss];
+
+    // The log may end with this node's own removal. A member outside the nodes could not be removed, and would upset each placement.
+    private IReadOnlyList<NodeId> WithOwnNode(IReadOnlyList<NodeId> nodes) =>
+        nodes.Contains(_environment.Node) ? nodes : [_environment.Node, .. nodes.Take(ViewRecord.MaxMembers - 1)];
 
     // A replica that was away during a change of mode has no view until its log reaches the change entry.
     private IReadOnlyList<NodeId> Nodes => (View ?? Changed!.First.View).Nodes;

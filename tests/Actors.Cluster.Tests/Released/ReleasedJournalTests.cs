@@ -6,7 +6,7 @@ namespace Actors.Cluster.Tests;
 /// <summary>The sample with carts keeps its journal of each release.</summary>
 [Collection(nameof(MostlyWaiting))]
 [Gate]
-public sealed class ReleasedJournalTests : IDisposable
+public sealed class ReleasedJournalTests(ITestOutputHelper output) : IDisposable
 {
     private const int Carts = 12;
     private static readonly string[] Current = [.. Program.CommandLine, "carts"];
@@ -71,6 +71,10 @@ public sealed class ReleasedJournalTests : IDisposable
     {
         foreach (var node in _nodes)
             node?.Dispose();
+
+        // The test runner shows them only after a failure.
+        foreach (var log in Directory.GetFiles(_scratch.Path, "n?.log", SearchOption.AllDirectories).Order())
+            output.WriteLine($"---- {Path.GetFileName(log)}\n{File.ReadAllText(log)}");
         _scratch.Dispose();
     }
 

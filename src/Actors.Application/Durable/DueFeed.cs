@@ -15,7 +15,7 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    /// <summary>A slower entity leaves its place to the next one.</summary>
+    /// <summary>A slower entity may leave its place in the <see cref="DueWindow"/> to the next one.</summary>
     private static readonly TimeSpan SlowWork = TimeSpan.FromMilliseconds(500);
 
     private volatile byte[] _cursor = [];
@@ -45,7 +45,7 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
 
     private async Task FollowAsync(JournalNews.Listener news, CancellationToken stop)
     {
-        for (List<Task> running = []; !stop.IsCancellationRequested;)
+        for (var running = new DueWindow(MaxRunning); !stop.IsCancellationRequested;)
         {
             var change = news.NextAsync();
             var page = await journal.ReadDueAsync(list, _cursor).ConfigureAwait(false);
@@ -65,7 +65,8 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
         var page = await journal.ReadDueAsync(list, after: []).ConfigureAwait(false);
         if (page.Items.Count == 0)
             await change.WaitAsync(stop).ConfigureAwait(false);
-        for (List<Task> running = []; ; page = await journal.ReadDueAsync(list, page.Items[^1].Cursor).ConfigureAwait(false))
+        var running = new DueWindow(MaxRunning);
+        for (; ; page = await journal.ReadDueAsync(list, page.Items[^1].Cursor).ConfigureAwait(false))
         {
             var tried = page.Items.FindAll(entity => entity.Cursor.AsSpan().SequenceCompareTo(end) <= 0);
             await StartAsync(tried, running, stop).ConfigureAwait(false);
@@ -74,18 +75,14 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
         }
     }
 
-    private async Task StartAsync(List<DueEntity> entities, List<Task> running, CancellationToken stop)
+    private async Task StartAsync(List<DueEntity> entities, DueWindow running, CancellationToken stop)
     {
         foreach (var entity in entities)
         {
-            if (running.Count == MaxRunning)
-            {
-                await Task.WhenAny(running).ConfigureAwait(false);
-                running.RemoveAll(task => task.IsCompleted);
-            }
-
+            await running.WaitForPlaceAsync().ConfigureAwait(false);
             stop.ThrowIfCancellationRequested();
-            running.Add(QuietlyAsync(QuietlyAsync(work(journal, entity.Id, stop)).WaitAsync(SlowWork, stop)));
+            var ended = QuietlyAsync(work(journal, entity.Id, stop));
+            running.Add(ended, QuietlyAsync(ended.WaitAsync(SlowWork, stop)));
         }
 
         static async Task QuietlyAsync(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -11,8 +11,8 @@ namespace Actors.Durable;
 /// <summary>Checks a class that derives from <see cref="Entity{TState}"/>, and wakes its entities for their messages and timers.</summary>
 internal sealed class DurableFeature(HostedClass entity) : NodeFeature
 {
-    /// <summary>The answer only paces the feed.</summary>
-    private static readonly TimeSpan WakeTimeout = TimeSpan.FromSeconds(2);
+    /// <summary>The answer only paces the feed. While none comes, the feed wakes a window of entities in this time.</summary>
+    private static readonly TimeSpan WakeTimeout = TimeSpan.FromSeconds(5);
 
     // A handler may send to a class whose region starts later.
     public override IEnumerable<StartStep> Steps =>

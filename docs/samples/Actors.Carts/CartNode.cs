@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Persistence;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
@@ -69,8 +70,8 @@ public static class CartNode
                 var answers = Array.ConvertAll(ids, id => carts.Ask<Cart.Contents>(new Cart.Add(id, item), TimeSpan.FromSeconds(1)));
                 await ((Task)Task.WhenAll(answers)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 return string.Join(' ', ids.Where((_, i) => answers[i].IsCompletedSuccessfully));
-            case ["show", var id]:
-                return string.Join(' ', (await carts.Ask<Cart.Contents>(new Cart.Show(id), Patience)).Items);
+            case ["show", var id]:      // sharding loses messages while it moves a cart, and a read is safe to repeat
+                return string.Join(' ', (await carts.AskRepeating<Cart.Contents>(new Cart.Show(id), Patience)).Items);
             case ["awake"]:
                 var state = await carts.Ask<CurrentShardRegionState>(GetShardRegionState.Instance, Patience);
                 return state.Shards.Sum(shard => shard.EntityIds.Count).ToString(CultureInfo.InvariantCulture);

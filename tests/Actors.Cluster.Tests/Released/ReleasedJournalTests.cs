@@ -46,10 +46,12 @@ public sealed class ReleasedJournalTests(ITestOutputHelper output) : IDisposable
         {
             Start(node, readsDeclaredNames ? Current : CurrentInOldForm, _scratch.Path);
             await AddAtEachNodeAsync();
+            await RequireAllItemsAsync(_nodes[node]!);
         }
 
         StartAll(Current, _scratch.Path);
         await AddAtEachNodeAsync();
+        await RequireAllItemsAsync(_nodes[^1]!);
 
         // Sharding loses messages while it moves a cart, so an item is offered until it is confirmed, and may be there twice.
         async Task AddAtEachNodeAsync()
@@ -61,9 +63,13 @@ public sealed class ReleasedJournalTests(ITestOutputHelper output) : IDisposable
                 await RealCluster.UntilAsync($"all carts confirm {items[^1]}", async () =>
                     await node!.AskAsync($"offer {items[^1]} {carts}") == carts ? node : null);
             }
+        }
 
+        // The sample of a release does not repeat a read that is lost in such a move, and ends at its timeout.
+        async Task RequireAllItemsAsync(NodeProcess upgraded)
+        {
             for (var cart = 0; cart < Carts; cart++)
-                Assert.Equal(items, (await _nodes[^1]!.AskAsync($"show {cart}")).Split(' ').Distinct());
+                Assert.Equal(items, (await upgraded.AskAsync($"show {cart}")).Split(' ').Distinct());
         }
     }
 

@@ -42,6 +42,7 @@ internal sealed class Database : SafeHandle
     public void Write(WriteBatch batch, WriteOptions options)
     {
         using var use = new Use(this);
+        using var watch = new StuckWriteWatch(_db);
         _db.Write(batch, options);
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Actors.Storage;
+using RocksDbSharp;
 
 namespace Actors.Tests.StorageTests;
 
@@ -39,6 +40,28 @@ public sealed class FailingDiskTests : IDisposable
         // A write can fail after its record is synced. Only then may it be readable, so nothing that was read may be missing now.
         using var reopened = disk.OpenStore();
         Assert.InRange(reopened.Entries(size: MiB), readable, written + 1);
+    }
+
+    [SkippableFact, Gate]
+    public async Task A_write_that_waits_for_a_flush_fails_when_the_flush_fills_the_disk()
+    {
+        using var disk = Disk.Memory(_folder, megabytes: 60);
+        RocksDbTables.Create(disk.Data);
+        using var tables = new RocksDbTables(disk.Data, disk.Data, isLogged: false, MemoryBudget.Default);
+        var value = new byte[64 * MiB];
+        new Random(1).NextBytes(value);     // zeros would be compressed
+        var large = new WriteSet();
+        for (var i = 0; i < 64 * 1024; i++)
+            large.Put(Table.Log, BitConverter.GetBytes(i), value.AsMemory(i * 1024, 1024));
+        var small = new WriteSet();
+        small.Put(Table.Log, "small"u8.ToArray(), value.AsMemory(0, 17 * MiB));
+
+        // Each write fills a buffer. The second one starts the long flush of the first, so the third finds no free buffer.
+        var writing = Task.Run(() => Array.ForEach([large, small, small, small], writes => tables.Write(writes, sync: false)));
+
+        var failure = await Assert.ThrowsAsync<RocksDbException>(() => writing.WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.Contains("No space left on device", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(value[..1024], tables.Get(Table.Log, BitConverter.GetBytes(0)));
     }
 
     [SkippableFact, Gate]

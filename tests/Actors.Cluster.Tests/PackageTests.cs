@@ -127,6 +127,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     public async Task The_tutorial_leads_from_an_empty_folder_to_a_restored_cluster()
     {
         Needs.RootAndNetworkNamespaces();
+        await RestoreRuntimePacksAsync();
 
         // The reader has a new home folder. The cache of this build stands in for nuget.org.
         using var shell = new ReaderShell($$"""
@@ -226,6 +227,19 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         });
     }
 
+    /// <summary>Brings into the cache what the template's compilation ahead of time needs. The solution does not need it.</summary>
+    private async Task RestoreRuntimePacksAsync()
+    {
+        var project = _scratch.File("runtime.csproj");
+        await File.WriteAllTextAsync(project, $"""
+            <Project Sdk="Microsoft.NET.Sdk.Web">
+              <Import Project="{SourceTree.Root}/src/Actors.Templates/Application/Runtime.props" />
+              <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+            </Project>
+            """);
+        await RequireAsync([NodeProgram.DotNet, "restore", project, .. NothingStays], _scratch.Path);
+    }
+
     private async Task CreateFromTemplateAsync()
     {
         string[] hive = ["--debug:custom-hive", _scratch.File("hive")];
@@ -285,7 +299,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         public string Folder => _scratch.Path;
 
         /// <summary>The cache without this project's packages. NuGet would prefer an older build with the same version.</summary>
-        public string OfOthers => field ??= LinkPackagesOfOthers();
+        public string OfOthers => LinkPackagesOfOthers();
 
         public string Version { get; private set; } = "";
 
@@ -317,7 +331,11 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         private string LinkPackagesOfOthers()
         {
             foreach (var package in new DirectoryInfo(Cache).EnumerateDirectories().Where(each => each.Name.Split('.')[0] != "actors"))
-                Directory.CreateSymbolicLink(_links.File(package.Name), package.FullName);
+            {
+                if (!Directory.Exists(_links.File(package.Name)))       // the cache grows while the tests run
+                    Directory.CreateSymbolicLink(_links.File(package.Name), package.FullName);
+            }
+
             return _links.Path;
         }
     }

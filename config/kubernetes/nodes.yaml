@@ -62,7 +62,7 @@ spec:
             - { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: store } } }
       containers:
         - name: node
-          image: actors-node:0.3.0
+          image: actors-node:0.4.0
           args: [node, --config, /mnt/config/node.conf]
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }

@@ -43,6 +43,7 @@ internal sealed class EntityCommit
         Effect = 12,
         Snapshot = 13,
         Trace = 14,
+        Alias = 15,
     }
 
     public ReadOnlyMemory<byte> PersistenceId { get; set; }
@@ -60,6 +61,9 @@ internal sealed class EntityCommit
 
     /// <summary>Given when <see cref="Answer"/> is stored as a receipt.</summary>
     public RequestId? Request { get; set; }
+
+    /// <summary>A second id of that receipt; usually null. It needs level 9.</summary>
+    public RequestId? Alias { get; set; }
 
     public ReadOnlyMemory<byte> Answer { get; set; }
 
@@ -120,6 +124,8 @@ internal sealed class EntityCommit
             fields.Bytes((int)Field.Answer, Answer.Span);
         }
 
+        if (Alias is { } alias)
+            fields.Bytes((int)Field.Alias, alias.Encode());
         if (Refusal is not null)
             fields.Text((int)Field.Refusal, Refusal);
         if (Snapshot is not null)
@@ -159,6 +165,7 @@ internal sealed class EntityCommit
             case Field.Head: Head = EntityHead.Read(ref part); break;
             case Field.Events: Events = bytes; break;
             case Field.Request: Request = RequestId.Decode(bytes); break;
+            case Field.Alias: Alias = RequestId.Decode(bytes); break;
             case Field.Answer: Answer = bytes; break;
             case Field.Message: Messages.Add(Parcel.Decode(bytes)); break;
             case Field.Timer: Timers.Add(new TimerChange(part.Text(), part.Block(), part.Int64(), part.Int64())); break;

@@ -97,6 +97,8 @@ internal sealed class EntityCommits(ApplyContext context)
             _events.Append(space.Id, record, commit.FirstEvent, ref events);
         if (commit.Request is { } request)
             _receipts.Add(space, request, commit.Answer.ToArray());
+        if (commit.Alias is { } alias)
+            _receipts.Add(space, alias, commit.Answer.ToArray());
         if (commit.Handled > 0)
             Settle(space, commit.Handled, commit.Refusal);
         if (commit.BacklogItems > 0)

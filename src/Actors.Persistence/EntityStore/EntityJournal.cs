@@ -37,15 +37,25 @@ internal readonly record struct Page<T>(List<T> Items, bool HasMore);
 internal sealed class EntityJournal(JournalClient journal)
 {
     private readonly WriteBatches _batches = new(journal.SubmitAsync, journal.Time);
-    private volatile bool _hasLevel;
+    private volatile int _level;
 
     public JournalClient Events => journal;
+
+    /// <summary>A level never falls, so only a group below it is asked each time.</summary>
+    /// <exception cref="OperationFailedException">The group does not answer.</exception>
+    public async ValueTask<bool> HasLevelAsync(int level)
+    {
+        if (_level >= level)
+            return true;
+        var current = (await journal.LayoutAsync().ConfigureAwait(false)).Level;
+        _level = Math.Max(_level, current);
+        return current >= level;
+    }
 
     /// <exception cref="OperationFailedException">The group is below the level, or does not answer.</exception>
     public async ValueTask RequireLevelAsync()
     {
-        _hasLevel = _hasLevel || (await journal.LayoutAsync().ConfigureAwait(false)).Level >= JournalMachine.EighthLevel;
-        if (!_hasLevel)
+        if (!await HasLevelAsync(JournalMachine.EighthLevel).ConfigureAwait(false))
         {
             throw new OperationFailedException(
                 Outcome.Unavailable, $"an Entity needs level 8 of group '{journal.Group.Id}': start all nodes with 0.4.0 or later");

@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Actors.Persistence.EntityStore;
-using Actors.Wire;
 
 namespace Actors.Durable;
 
@@ -15,7 +13,16 @@ internal sealed class CallOrigin(string entity, RequestId request, IReadOnlyList
     private const int MaxWaiters = 16;
 
     private ImmutableHashSet<string> _waiters = [];
-    private ConcurrentDictionary<RequestId, int>? _asked;
+    private AskTokens? _tokens;
+
+    public AskTokens Tokens => LazyInitializer.EnsureInitialized(ref _tokens, () => new AskTokens(entity, request));
+
+    /// <summary>True when the handler has asked an entity, which may have changed by that.</summary>
+    public bool HasAsked { get; private set; }
+
+    public bool HaveAsksSwapped => _tokens is { HaveSwapped: true };
+
+    public void NoteAsk() => HasAsked = true;
 
     /// <summary>Notes a request of other entities that waits behind this handler. Repetitions carry that news around a cycle.</summary>
     public void AddWaiters(IReadOnlyList<string> waiters) => ImmutableInterlocked.Update(ref _waiters, known => known.Union(waiters));
@@ -34,15 +41,6 @@ internal sealed class CallOrigin(string entity, RequestId request, IReadOnlyList
         static InvalidOperationException Cycle(string text) => new($"a cycle of asks: {text}: use Send for one of them");
     }
 
-    /// <summary>Equal asks are numbered apart from all others, because parallel tasks may ask in any order.</summary>
-    public RequestId TokenFor(string target, ReadOnlySpan<byte> payload)
-    {
-        var token = new ByteWriter();
-        token.Raw(request.Encode());
-        token.Text(entity);
-        token.Text(target);
-        token.Block(payload);
-        token.Int32(LazyInitializer.EnsureInitialized(ref _asked).AddOrUpdate(RequestId.OfToken(token.Written), 1, (_, asks) => asks + 1));
-        return RequestId.OfToken(token.Written);
-    }
+    /// <summary>Call it before the handler runs again because its asks have swapped.</summary>
+    public void BeginNextRun() => _tokens = Tokens.ForNextRun();
 }

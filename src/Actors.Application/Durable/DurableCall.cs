@@ -21,6 +21,9 @@ internal sealed class DurableCall<TReply>(CallTable table, MessageCheck check, s
     /// <summary>Null unless a handler asks.</summary>
     public CallOrigin? Origin { get; init; }
 
+    /// <summary>Null unless the token of this call derives from the request of a handler.</summary>
+    public AskTokens? Tokens { get; init; }
+
     // A new call has a new id.
     protected override bool IsSafeToCallAgain => MayArriveTwice || Envelope.Message is EntityRequest { Id.IsToken: true };
 
@@ -87,7 +90,9 @@ internal sealed class DurableCall<TReply>(CallTable table, MessageCheck check, s
             _isDecided = true;
         }
 
-        if (answer.Kind is AnswerKind.Replied)
+        if (answer.StoredBy is { } receipt && Tokens?.TryUse(receipt, Target) is false)
+            Fail(AskTokens.Swapped());
+        else if (answer.Kind is AnswerKind.Replied)
             base.TellInternal(Read(answer)!, ActorRefs.Nobody);
         else
             Fail((isCertain ? answer : answer with { Outcome = Outcome.Unknown }).FailureOf(Target, plain), isCertain);

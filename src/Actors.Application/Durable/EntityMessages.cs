@@ -31,9 +31,13 @@ internal sealed record EntityRequest : EntityMessage
         NeedsReceipt = 3,
         TraceParent = 4,
         Caller = 5,
+        Alias = 6,
     }
 
     public RequestId Id { get; set; }
+
+    /// <summary>A second id for the ask of a handler, which stays when the payload changes. See <see cref="AskTokens"/>.</summary>
+    public RequestId? Alias { get; set; }
 
     /// <summary>See <see cref="MessageCodec"/>.</summary>
     public ReadOnlyMemory<byte> Payload { get; set; }
@@ -60,6 +64,7 @@ internal sealed record EntityRequest : EntityMessage
                 case Field.Payload: request.Payload = field.Bytes(); break;
                 case Field.NeedsReceipt: request.NeedsReceipt = field.Bool(); break;
                 case Field.TraceParent: request.TraceParent = field.Text(); break;
+                case Field.Alias: request.Alias = RequestId.Decode(field.Bytes()); break;
                 case Field.Caller: (request.Callers ??= []).Add(field.Text()); break;
             }
         }
@@ -76,6 +81,8 @@ internal sealed record EntityRequest : EntityMessage
         fields.Bool((int)Field.NeedsReceipt, NeedsReceipt);
         if (TraceParent is not null)
             fields.Text((int)Field.TraceParent, TraceParent);
+        if (Alias is { } alias)
+            fields.Bytes((int)Field.Alias, alias.Encode());
         foreach (var caller in CollectionsMarshal.AsSpan(Callers))
             fields.Text((int)Field.Caller, caller);
         return bytes.ToArray();
@@ -114,6 +121,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         Outcome = 4,
         HasReceipt = 5,
         Fingerprint = 6,
+        StoredBy = 7,
     }
 
     public AnswerKind Kind { get; set; }
@@ -129,6 +137,9 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
 
     /// <summary>With a token, a hash of the request.</summary>
     public long Fingerprint { get; set; }
+
+    /// <summary>For a receipt with an alias, the id of the request that has stored it.</summary>
+    public RequestId? StoredBy { get; set; }
 
     public bool IsDecision => Kind is AnswerKind.Replied or AnswerKind.Refused or AnswerKind.Threw;
 
@@ -149,6 +160,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
                 case Field.Outcome: answer.Outcome = (Outcome)field.Int64(); break;
                 case Field.HasReceipt: answer.HasReceipt = field.Bool(); break;
                 case Field.Fingerprint: answer.Fingerprint = field.Int64(); break;
+                case Field.StoredBy: answer.StoredBy = RequestId.Decode(field.Bytes()); break;
             }
         }
 
@@ -165,6 +177,8 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         fields.Int64((int)Field.Outcome, (long)Outcome);
         fields.Bool((int)Field.HasReceipt, HasReceipt);
         fields.Int64((int)Field.Fingerprint, Fingerprint);
+        if (StoredBy is { } storedBy)
+            fields.Bytes((int)Field.StoredBy, storedBy.Encode());
         return bytes.ToArray();
     }
 

@@ -16,6 +16,14 @@ internal sealed class MessageCodec(ExtendedActorSystem system) : IValueCodec
 
     private readonly long _maxBytes = (system.Settings.Config.GetByteSize(MessageCheck.FrameSize) ?? int.MaxValue) - EnvelopeBytes;
 
+    /// <summary>The first bytes of a value, which name its serializer and its type.</summary>
+    public static ReadOnlyMemory<byte> TypeOf(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new ByteReader(bytes);
+        PayloadCodec.ReadPayloadHeader(ref reader);
+        return bytes[..^reader.Remaining];
+    }
+
     /// <exception cref="SerializationException">The value cannot travel between nodes.</exception>
     public ReadOnlyMemory<byte> Write(object? value)
     {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.IO.Hashing;
+using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -73,13 +74,30 @@ internal sealed class RequestRunner(StoredEntity entity)
                 return first;
         }
 
+        if (call?.Alias is { } alias)
+        {
+            var lookup = await entity.Journal.FindReceiptAsync(entity.Address.PersistenceId, alias).ConfigureAwait(false);
+            if (!entity.Confirm(lookup.Version))
+                return null;
+            if (!lookup.Answer.IsEmpty)
+                return EntityAnswer.Decode(lookup.Answer);
+        }
+
+        var storesAlias = call?.Alias is not null && await entity.Journal.HasLevelAsync(JournalMachine.NinthLevel).ConfigureAwait(false);
         var start = Stopwatch.GetTimestamp();
         var origin = new CallOrigin(entity.Name, call?.Id ?? RequestId.New(), (IReadOnlyList<string>?)call?.Callers ?? []);
         var decision = await entity.DecideAsync(request, origin, DateTimeOffset.UtcNow, meter.Span, hasCaller: true).ConfigureAwait(false);
-        var needsReceipt = call is not null && (call.NeedsReceipt || Stopwatch.GetElapsedTime(start) > SlowHandler);
+        var isSlow = Stopwatch.GetElapsedTime(start) > SlowHandler;
+        var needsReceipt = call is not null && (call.NeedsReceipt || origin.HasAsked || isSlow);
         if (!decision.Changes.HasChanges && !needsReceipt)
             return decision.Answer;
         decision.Changes.Commit.Trace = meter.Next;
+        if (storesAlias)
+        {
+            decision.Changes.Commit.Alias = call!.Alias;
+            decision.Answer.StoredBy = call.Id;
+        }
+
         return await CommitAsync(decision.Changes, decision.Answer, call).ConfigureAwait(false);
     }
 

@@ -138,25 +138,32 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
             Log.Warning("a Tell to {0} may be lost: {1}", _entity, failure.Message);
     }
 
-    private EntityCall<TReply> OrdinaryCall<TReply>(string id, object request, AskMode mode) => string.IsNullOrEmpty(mode.Token)
-        ? new(Calls, _check, _entity) { Recipient = Region, Request = Envelope(id, request), Repeats = mode.MayArriveTwice }
-        : throw new NotSupportedException($"{_entity} is an ordinary actor, and takes no token: derive it from Entity<TState>");
+    private EntityCall<TReply> OrdinaryCall<TReply>(string id, object request, AskMode mode)
+    {
+        if (!string.IsNullOrEmpty(mode.Token))
+            throw new NotSupportedException($"{_entity} is an ordinary actor, and takes no token: derive it from Entity<TState>");
+        EntityTurn.Current?.Origin?.NoteAsk();
+        return new(Calls, _check, _entity) { Recipient = Region, Request = Envelope(id, request), Repeats = mode.MayArriveTwice };
+    }
 
     private DurableCall<TReply> DurableCall<TReply>(string id, object request, AskMode mode)
     {
         ArgumentNullException.ThrowIfNull(request);
         _ = _durable?.HandlerOf(request);
         var first = new EntityRequest { Id = RequestId.New(), Payload = Codec.Write(request) };
-        if (EntityTurn.Current?.Origin is { } origin)
+        var origin = EntityTurn.Current?.Origin;
+        if (origin is not null)
         {
             var target = EntityType.NameOf(_entity, id);
             first.Callers = origin.CallersOf(target);
-            first.Id = origin.TokenFor(target, first.Payload.Span);
+            origin.NoteAsk();
+            origin.Tokens.Assign(first, target);
         }
 
         if (!string.IsNullOrEmpty(mode.Token))
         {
             first.Id = RequestId.OfToken(Encoding.UTF8.GetBytes(mode.Token));
+            first.Alias = null;
             first.NeedsReceipt = true;
         }
 
@@ -166,7 +173,8 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
             Request = new ShardingEnvelope(id, first),
             Repeats = true,
             MayArriveTwice = mode.MayArriveTwice,
-            Origin = EntityTurn.Current?.Origin,
+            Origin = origin,
+            Tokens = first.Alias is null ? null : origin!.Tokens,
         };
         first.TraceParent = call.TraceParent;       // Akka.Remote has no field for it
         return call;

@@ -39,6 +39,8 @@ internal sealed class EntityClass
 
     public StateType State { get; }
 
+    public DataFields Fields => field ??= new DataFields(Type, State.Type);
+
     /// <summary>Null for a class that emits none.</summary>
     public Type? EffectType => LastArgumentOf(typeof(Entity<,>));
 

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.Serialization;
 using Actors.Hosting;
+using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Import;
@@ -9,6 +11,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
+using Akka.Persistence.Query;
 
 namespace Actors.Durable;
 
@@ -34,7 +37,10 @@ internal sealed class EntityHost : IExtension
     public const string JournalSetting = "akka.persistence.journal.plugin";
 
     private readonly ConcurrentDictionary<Type, HostedClass> _classes = [];
+    private readonly ConcurrentDictionary<Type, HostedState> _states = [];
+    private readonly Dictionary<Type, NamedTypeOptions> _named;
     private readonly EventAdapters _adapters;
+    private readonly EventDecoder _events;
 
     private EntityHost(ExtendedActorSystem system)
     {
@@ -45,11 +51,16 @@ internal sealed class EntityHost : IExtension
         Journal = PersistenceGroups.Of(system).DataOf(plugin);
         Messages = new MessageCodec(system);
         Stored = new PayloadCodec(system, new PluginSettings(config).SerializerOf(plugin, config.GetConfig(plugin)));
-        Events = new EventDecoder(system, plugin);
+        _events = new EventDecoder(system, plugin);
         Recoveries = new SemaphoreSlim(system.Settings.Config.GetInt("akka.persistence.max-concurrent-recoveries"));
-        ChecksMutations = new MessageCheck(system).IsOnSingleNode || !NodePlatform.Of(system).HasSockets;
+        ChecksStates = new MessageCheck(system).IsOnSingleNode || !NodePlatform.Of(system).HasSockets;
         Log = Logging.GetLogger(system, typeof(EntityRef));
         _adapters = persistence.AdaptersFor(ImportFeature.OwnerOfAdapters(system, plugin));
+
+        var declared = system.Settings.Setup.Get<Declarations>().GetOrElse(new Declarations()).Types;
+        _named = declared.Where(each => !each.Options.ReadOnly).ToDictionary(each => each.Type, each => each.Options);
+        Json = new StateJson(_named.GetValueOrDefault);
+        StrayExceptions.Catch();
     }
 
     public ExtendedActorSystem System { get; }
@@ -61,11 +72,12 @@ internal sealed class EntityHost : IExtension
     /// <summary>For events and snapshots.</summary>
     public PayloadCodec Stored { get; }
 
-    public EventDecoder Events { get; }
+    public StateJson Json { get; }
 
     public SemaphoreSlim Recoveries { get; }
 
-    public bool ChecksMutations { get; }
+    /// <summary>True in tests and in development, where the checks of each turn are worth their time.</summary>
+    public bool ChecksStates { get; }
 
     public ILoggingAdapter Log { get; }
 
@@ -82,6 +94,9 @@ internal sealed class EntityHost : IExtension
         _classes[entity.Class.Type] = entity;
     }
 
+    public HostedState StateOf(HostedClass entity) =>
+        _states.GetOrAdd(entity.Class.Type, static (type, self) => self.NewState(EntityClass.Of(type)), this);
+
     public HostedClass ClassOf(Type entity) =>
         _classes.GetValueOrDefault(entity) ?? throw new InvalidOperationException($"this node lacks AddEntity<{entity.Name}>(name)");
 
@@ -93,6 +108,27 @@ internal sealed class EntityHost : IExtension
             return Stored.Encode(new Persistent(change, writerGuid: writer));
         lock (Journal.Adapting)
             return Stored.Encode(new Persistent(adapter.ToJournal(change), manifest: adapter.Manifest(change), writerGuid: writer));
+    }
+
+    /// <summary>An adapter may drop the event, or make several of it.</summary>
+    /// <exception cref="SerializationException">The serializer or the adapter has failed.</exception>
+    public IEnumerable<object> DecodeEvent(StoredEvent stored, ReadOnlyMemory<byte> content)
+    {
+        try
+        {
+            return _events.Decode(stored, content, Offset.NoOffset()).Select(adapted => adapted.Event);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            throw PayloadCodec.Unreadable($"event {stored.Number} of '{stored.Id}'", e);
+        }
+    }
+
+    // A snapshot has the name of the state's own type, which may derive from the declared one.
+    private HostedState NewState(EntityClass entity)
+    {
+        var type = entity.State.Type;
+        return new HostedState(entity, new StateShape(type, _named.Keys.Where(type.IsAssignableFrom).Union([type]), Json), Log);
     }
 
     private sealed class Id : ExtensionIdProvider<EntityHost>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using System.Text;
 using Actors.Replication;
@@ -25,16 +26,26 @@ internal interface ITurnOutput
 /// <summary>One run of a handler. A task that outlives it cannot reach the next one.</summary>
 internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
 {
+    private const string OnlyInHandlers =
+        "Record, Send, Schedule, Emit and WallTime work only while a handler runs: await its tasks, and keep them out of Apply";
+
+    /// <summary>A key in the data of an exception.</summary>
+    private const string IsLogged = "Actors.IsLogged";
+
     private static readonly AsyncLocal<EntityTurn?> Running = new();
 
     private readonly Lock _lock = new();        // the tasks of one handler may run in parallel
     private readonly DurableEntity _entity = entity;
-    private ExceptionDispatchInfo? _failedApply;
+    private ExceptionDispatchInfo? _failure;
+    private string? _request;
     private bool _isApplying;
     private volatile bool _hasEnded;
 
     /// <summary>Null outside of a handler.</summary>
     public static EntityTurn? Current => Running.Value is { _hasEnded: false } turn ? turn : null;
+
+    /// <summary>The turn that has started this code, also after its end.</summary>
+    public static EntityTurn? OfThisFlow => Running.Value;
 
     public required DateTimeOffset WallTime { get; init; }
 
@@ -43,10 +54,24 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
     /// <summary>Null in a test without a host.</summary>
     public CallOrigin? Origin { get; init; }
 
+    /// <summary>True when <c>Apply</c> has run, so that a mutable state may have changed.</summary>
+    public bool HasApplied { get; private set; }
+
     private bool IsInApply => _isApplying && _lock.IsHeldByCurrentThread;
 
-    public static EntityTurn Of(DurableEntity entity) =>
-        Current is { IsInApply: false } turn && turn._entity == entity ? turn : throw OutsideOfHandler();
+    /// <param name="method">The method of the entity that needs the turn.</param>
+    public static EntityTurn Of(DurableEntity entity, string method)
+    {
+        var turn = Running.Value?._entity == entity ? Running.Value : null;
+        if (turn is { _hasEnded: true })
+            throw turn.LateCall(method);
+        if (turn is { IsInApply: false })
+            return turn;
+        var failure = new InvalidOperationException(OnlyInHandlers);
+        if (turn is null)
+            entity.LogStray($"{method} was called outside of a handler, and is lost", failure);
+        throw failure;
+    }
 
     public static object Untagged(object change) => change is Tagged tagged ? tagged.Payload : change;
 
@@ -54,20 +79,36 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
     public async ValueTask<object?> RunAsync(object message)
     {
         Running.Value = this;
+        _request = message.GetType().Name;
         try
         {
             Mutations?.Note(_entity.Value);
-            var handler = EntityClass.Of(_entity.GetType()).HandlerOf(message);
-            var reply = await LimitAsync(handler(_entity, message)).ConfigureAwait(false);
-            _failedApply?.Throw();
+            var reply = await LimitAsync(CallHandlerAsync(message)).ConfigureAwait(false);
+            End();
+            _failure?.Throw();
             Mutations?.RequireUnchanged(_entity.Value);
             return reply;
         }
         finally
         {
-            lock (_lock)
-                _hasEnded = true;
+            End();
         }
+    }
+
+    /// <summary>Takes an exception that nobody awaits. It fails the turn, or is logged after its end.</summary>
+    public void OnStrayException(Exception failure)
+    {
+        lock (_lock)
+        {
+            if (!_hasEnded)
+            {
+                _failure ??= ExceptionDispatchInfo.Capture(failure);
+                return;
+            }
+        }
+
+        if (!failure.Data.Contains(IsLogged))
+            _entity.LogStray($"its handler of {_request} has left code behind that has thrown: await each task", failure);
     }
 
     public void Record(object change)
@@ -79,11 +120,12 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
         try
         {
             _isApplying = true;
+            HasApplied = true;
             _entity.Replay(Untagged(change));
         }
         catch (Exception e)
         {
-            _failedApply = ExceptionDispatchInfo.Capture(e);        // the event would fail each recovery, even if the handler catches this
+            _failure = ExceptionDispatchInfo.Capture(e);        // the event would fail each recovery, even if the handler catches this
             throw;
         }
         finally
@@ -125,13 +167,21 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
         output.Emit(effect, key);
     }
 
-    private static InvalidOperationException OutsideOfHandler() =>
-        new("Record, Send, Schedule, Emit and WallTime work only while a handler runs: await its tasks, and keep them out of Apply");
-
     private static void RequireName(string? text, string what)
     {
         if (text is null || Encoding.UTF8.GetByteCount(text) > KeyValueLimits.MaxKeyBytes)
             throw new CommandRejectedException($"the {what} must be a text of at most {KeyValueLimits.MaxKeyBytes} bytes");
+    }
+
+    // An async method restores the context of its caller when it returns or waits.
+    private async ValueTask<object?> CallHandlerAsync(object message)
+    {
+        var handler = EntityClass.Of(_entity.GetType()).HandlerOf(message);
+        var context = new HandlerContext(this);
+        SynchronizationContext.SetSynchronizationContext(context);
+        var reply = await handler(_entity, message).ConfigureAwait(false);
+        await context.WaitForLambdasAsync();
+        return reply;
     }
 
     private async ValueTask<object?> LimitAsync(ValueTask<object?> work)
@@ -145,12 +195,25 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
             : throw new TimeoutException($"it has not ended within its HandlerTimeout of {_entity.TimeLimit}: use an effect for slow work");
     }
 
-    private Lock.Scope Enter()
+    private void End()
+    {
+        lock (_lock)
+            _hasEnded = true;
+    }
+
+    private InvalidOperationException LateCall(string method)
+    {
+        var logged = ExceptionDispatchInfo.SetCurrentStackTrace(new InvalidOperationException(OnlyInHandlers));
+        _entity.LogStray($"{method} was called after its handler of {_request} had ended, and is lost: await each task", logged);
+        return new InvalidOperationException(OnlyInHandlers) { Data = { [IsLogged] = true } };
+    }
+
+    private Lock.Scope Enter([CallerMemberName] string method = "")
     {
         var scope = _lock.EnterScope();
         if (!_hasEnded)
             return scope;
         scope.Dispose();
-        throw OutsideOfHandler();
+        throw LateCall(method);
     }
 }

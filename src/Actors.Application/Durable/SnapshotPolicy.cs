@@ -1,11 +1,12 @@
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
-using Akka.Event;
+using Actors.Replication;
 
 namespace Actors.Durable;
 
 /// <summary>Decides when a commit of one entity carries a snapshot, and makes it.</summary>
-internal sealed class SnapshotPolicy(EntityHost host, DurableEntity entity)
+/// <param name="replays">Null in production.</param>
+internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayCheck? replays)
 {
     private const int LeastEvents = 100;
 
@@ -18,6 +19,7 @@ internal sealed class SnapshotPolicy(EntityHost host, DurableEntity entity)
     private long _events;
     private long _interval;
     private bool _hasRecovered;
+    private bool _canReplay;
 
     public bool IsOverdue { get; set; }
 
@@ -26,6 +28,7 @@ internal sealed class SnapshotPolicy(EntityHost host, DurableEntity entity)
         var content = start.Snapshot?.Content ?? default;
         _events = recovery.Replayed;
         _interval = recovery.IsConverted ? 0 : IntervalFor((long)content.Parts * Uploads.PartBytes);
+        _canReplay = recovery.CanReplay;
 
         // A refused commit causes another replay, so only the first one asks for a commit.
         IsOverdue = !_hasRecovered && _events >= Math.Max(LongReplay, _interval);
@@ -34,34 +37,45 @@ internal sealed class SnapshotPolicy(EntityHost host, DurableEntity entity)
 
     /// <summary>Usually null.</summary>
     /// <param name="last">The number of the last event in the state.</param>
-    public async ValueTask<EntitySnapshot?> OnCommitAsync(JournalClient journal, int events, long last)
+    public async ValueTask<EntitySnapshot?> OnCommitAsync(DurableEntity entity, JournalClient journal, int events, long last)
     {
         _events += events;
         if (_events < _interval)
             return null;
-        var bytes = Encode();
+        var (bytes, loss) = Encode(entity);
         _events = 0;
         _interval = IntervalFor(bytes.Length);
         IsOverdue = false;
-        if (bytes.IsEmpty)
+        if (loss is not null && (_canReplay || bytes.IsEmpty))
+        {
+            state.WarnOnce($"gets no snapshot, so its start replays more events: {loss}");
             return null;
+        }
+
+        if (loss is not null)
+            state.WarnOnce($"cannot replay its deleted events, so it stores a snapshot that changes its state: {loss}");
+        replays?.Begin(loss is null ? fresh => fresh.Value = host.Stored.Decode(bytes) : null, bytes.Length);
+        InvariantViolation.Require(!bytes.IsEmpty, $"the snapshot after event {last} has no bytes");
         var content = await journal.StoreAsync(bytes).ConfigureAwait(false);
-        return new EntitySnapshot(last, entity.StateVersion, EntityClass.Of(entity.GetType()).State.Shape, content);
+        return new EntitySnapshot(last, entity.StateVersion, state.Shape.Hash, content);
     }
 
     private static long IntervalFor(long bytes) => Math.Max(LeastEvents, bytes / BytesPerEvent);
 
     // The events have all of the state, so the request need not fail.
-    private ReadOnlyMemory<byte> Encode()
+    private (ReadOnlyMemory<byte> Bytes, string? Loss) Encode(DurableEntity entity)
     {
         try
         {
-            return host.Stored.Encode(entity.Value);
+            var bytes = host.Stored.Encode(entity.Value);
+            var loss = entity.FieldChangedByApply is { } field
+                ? $"Apply changes its field {field}, which no snapshot has: move it into the state, or mark a cache with [Derived]"
+                : host.Json.FindLoss(entity.Value, host.Stored.Decode(bytes));
+            return (bytes, loss);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            host.Log.Warning("a {0} gets no snapshot, so its start replays more events: {1}", entity.GetType().Name, e.Message);
-            return default;
+            return (default, e.Message);
         }
     }
 }

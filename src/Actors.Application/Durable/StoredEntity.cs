@@ -15,11 +15,9 @@ namespace Actors.Durable;
 internal readonly record struct Decision(EntityAnswer Answer, PendingCommit Changes, Exception? Failure);
 
 /// <summary>Keeps the object of one entity in step with the journal. One task uses it at a time.</summary>
-internal sealed class StoredEntity(EntityHost host, HostedClass hosted, DurableEntity entity, string id)
+internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityObject entity, string id)
 {
-    private readonly MutationCheck? _mutations = host.ChecksMutations && !hosted.Class.State.IsImmutable ? new(host.Stored.Encode) : null;
     private JournalGroups _groups = null!;
-    private object _committedState = null!;
     private string? _writer;
     private long _highest;
     private long _lastEvent;
@@ -36,7 +34,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, DurableE
     /// <summary>Such as <c>Cart 'ann'</c>.</summary>
     public string Name { get; } = EntityType.NameOf(hosted.Class.Type.Name, id);
 
-    public SnapshotPolicy Snapshots { get; } = new(host, entity);
+    public SnapshotPolicy Snapshots => entity.Snapshots;
 
     /// <summary>That of the handler which runs, or has run last.</summary>
     public CallOrigin? Origin { get; private set; }
@@ -74,26 +72,45 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, DurableE
     /// <summary>Runs a handler. A decision with changes must be committed next.</summary>
     /// <param name="span">The span of the handler; usually null.</param>
     /// <param name="hasCaller">False drops the reply, so that it cannot fail a message.</param>
+    /// <exception cref="OperationFailedException">The handler must run again, and the entity must first be loaded.</exception>
+    /// <exception cref="ConfigurationException">No state of the class can be trusted.</exception>
     public async ValueTask<Decision> DecideAsync(object message, CallOrigin origin, DateTimeOffset time, Activity? span, bool hasCaller)
     {
-        var changes = NewCommit(span);
+        InvariantViolation.Require(IsLoaded, $"{Name} runs a handler, although its state is not loaded");
         Origin = origin;
-        try
+        while (true)
         {
-            var turn = new EntityTurn(entity, changes) { WallTime = time, Mutations = _mutations, Origin = origin };
-            var reply = await turn.RunAsync(message).ConfigureAwait(false);
-            var answer = new EntityAnswer { Kind = AnswerKind.Replied, Payload = host.Messages.Write(hasCaller ? reply : null) };
-            return new Decision(answer, changes, Failure: null);
-        }
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            changes.Clear();
-            Undo();
-            if (e is CommandRejectedException or OperationFailedException { Outcome: Outcome.Failed })
-                return new Decision(EntityAnswer.Of(AnswerKind.Refused, PortableReplies.MessageOf(e)), changes, e);
-            if (hasCaller || !TransientFailures.Include(e))
-                host.Log.Error(e, "{0} has failed in its handler of {1}, and stores nothing of it", Name, message.GetType().Name);
-            return new Decision(EntityAnswer.Of(AnswerKind.Threw, EntityFailure.OfHandler(e).Reason), changes, e);
+            var changes = NewCommit(span);
+            var turn = entity.NewTurn(changes, origin, time);
+            ReadOnlyMemory<byte> reply = default;
+            Exception? failure = null;
+            try
+            {
+                var result = await turn.RunAsync(message).ConfigureAwait(false);
+                reply = host.Messages.Write(hasCaller ? result : null);
+            }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                failure = e;
+            }
+
+            RequireInitialUnchanged();
+            if (origin.HaveAsksSwapped)
+            {
+                await PrepareNextRunAsync(turn, origin).ConfigureAwait(false);
+                continue;
+            }
+
+            if (failure is not null)
+            {
+                IsLoaded = entity.TryUndo(turn, IsRefusal(failure));
+                return Failed(message, changes, failure, hasCaller);
+            }
+
+            if (entity.CheckReplay(changes, Address.PersistenceId, _lastEvent) is not { } difference)
+                return new Decision(new EntityAnswer { Kind = AnswerKind.Replied, Payload = reply }, changes, Failure: null);
+            IsLoaded = false;
+            return Failed(message, changes, difference, hasCaller);
         }
     }
 
@@ -109,6 +126,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, DurableE
     /// <exception cref="OperationFailedException">Nothing was stored, or with the outcome Unknown, perhaps all.</exception>
     public async Task<bool> TryCommitAsync(PendingCommit changes, long repeatedAt = 0)
     {
+        InvariantViolation.Require(IsLoaded || changes.Events.Count == 0, $"{Name} commits events, although its state is not loaded");
         var hasState = IsLoaded;
         IsLoaded = false;
         await host.Journal.WriterAsync(Address.PersistenceId).ConfigureAwait(false);
@@ -122,7 +140,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, DurableE
         commit.FirstEvent = _lastEvent + 1;
         commit.Events = await EncodeEventsAsync(changes).ConfigureAwait(false);
         if (hasState)
-            commit.Snapshot = await Snapshots.OnCommitAsync(Journal.Events, changes.Events.Count, last).ConfigureAwait(false);
+            commit.Snapshot = await Snapshots.OnCommitAsync(entity.Entity, Journal.Events, changes.Events.Count, last).ConfigureAwait(false);
 
         var (result, version) = await Journal.CommitAsync(Address.PersistenceId, commit).ConfigureAwait(false);
         if (result is CommitResult.OutboxFull)
@@ -130,10 +148,11 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, DurableE
         if (result is not CommitResult.Stored)
             return false;
 
+        InvariantViolation.Require(version > Head.Version, $"the commit of {Name} has the version {version} after {Head.Version}");
         Head = commit.Head with { Version = version };
         _highest = changes.Events.Count > 0 ? last : _highest;
         _lastEvent = last;
-        _committedState = entity.Value;
+        entity.OnCommitted();
         IsLoaded = hasState;
         Committed?.Invoke(commit);
         return true;
@@ -148,11 +167,37 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, DurableE
         return events.Memory;
     }
 
-    // Only the journal knows what a mutable state was.
-    private void Undo()
+    private static bool IsRefusal(Exception failure) =>
+        failure is CommandRejectedException or OperationFailedException { Outcome: Outcome.Failed };
+
+    private Decision Failed(object message, PendingCommit changes, Exception failure, bool hasCaller)
     {
-        entity.Value = _committedState;
-        IsLoaded &= hosted.Class.State.IsImmutable;
+        changes.Clear();
+        if (IsRefusal(failure))
+            return new Decision(EntityAnswer.Of(AnswerKind.Refused, PortableReplies.MessageOf(failure)), changes, failure);
+        if (hasCaller || !TransientFailures.Include(failure))
+            host.Log.Error(failure, "{0} has failed in its handler of {1}, and stores nothing of it", Name, message.GetType().Name);
+        return new Decision(EntityAnswer.Of(AnswerKind.Threw, EntityFailure.OfHandler(failure).Reason), changes, failure);
+    }
+
+    // An exception leaves the entity unloaded.
+    private void RequireInitialUnchanged()
+    {
+        IsLoaded = false;
+        entity.RequireInitialUnchanged();
+        IsLoaded = true;
+    }
+
+    private async Task PrepareNextRunAsync(EntityTurn turn, CallOrigin origin)
+    {
+        origin.BeginNextRun();
+        IsLoaded = entity.TryUndo(turn, isRefusal: false);
+        if (IsLoaded)
+            return;
+        var version = Head.Version;
+        await LoadAsync().ConfigureAwait(false);
+        if (Head.Version != version)
+            throw new OperationFailedException(Outcome.Unavailable, $"an earlier instance of {Name} has committed meanwhile");
     }
 
     private async Task RecoverAsync()
@@ -167,16 +212,13 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, DurableE
         var start = await Journal.ReadStartAsync(persistenceId).ConfigureAwait(false);
         if (start.Head.Version > 0 && start.Head.Type != hosted.Name)
             throw new ConfigurationException($"'{persistenceId}' belongs to the entity '{start.Head.Type}': change [PersistenceId]");
-        var recovery = new EntityRecovery(host, entity, journal, persistenceId, start);
-        await recovery.RunAsync().ConfigureAwait(false);
+        _lastEvent = await entity.RecoverAsync(journal, persistenceId, start).ConfigureAwait(false);
+        InvariantViolation.Require(_lastEvent >= start.Highest, $"{Name} has recovered up to event {_lastEvent} of {start.Highest}");
 
         Head = start.Head;
         _highest = start.Highest;
-        _lastEvent = recovery.LastEvent;
-        _committedState = entity.Value;
         _writer = null;
         IsLoaded = true;
-        Snapshots.OnRecovered(recovery, start);
         Loaded?.Invoke(start.HasInbox);
     }
 }

@@ -2,17 +2,18 @@ using Actors.Durable;
 using Actors.Persistence;
 using Akka.Actor;
 using Akka.Actor.Internal;
+using Akka.Event;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors;
 
-/// <summary>Creates one entity, again after each restart. Each instance has a scope of the services, which ends with it.</summary>
+/// <summary>Creates one entity, again after each restart. Each object has a scope of the services, which ends with it.</summary>
 internal sealed class EntityProducer<TEntity>(IServiceProvider services, EntityType type, string id) : IIndirectActorProducer
     where TEntity : class
 {
     private static readonly Type? IdType = IdTypes.Of(typeof(TEntity));
 
-    private AsyncServiceScope? _scope;
+    private EntityFactory? _factory;
     private EntityQueue? _queue;
 
     public Type ActorType => typeof(TEntity).IsSubclassOf(typeof(ActorBase)) ? typeof(TEntity) : typeof(EntityActor);
@@ -20,29 +21,30 @@ internal sealed class EntityProducer<TEntity>(IServiceProvider services, EntityT
     public ActorBase Produce()
     {
         _queue ??= WrapMailbox(InternalCurrentActorCellKeeper.Current!);
-        EndScope();
-        _scope = services.CreateAsyncScope();
-        try
-        {
-            object[] arguments = IdType is null ? [] : [IdTypes.Parse(typeof(TEntity).Name, IdType, id)];
-            object entity = ActivatorUtilities.CreateInstance<TEntity>(_scope.Value.ServiceProvider, arguments);
-            _queue.Actor = entity as ActorBase ?? Host((DurableEntity)entity, _queue);
-            return _queue.Actor;
-        }
-        catch
-        {
-            EndScope();
-            throw;
-        }
+        _factory?.Dispose();
+        _factory = new EntityFactory(services, Create);
+        var entity = _factory.Renew().Instance;
+        _queue.Actor = entity as ActorBase ?? Host((DurableEntity)entity, _factory, _queue);
+        return _queue.Actor;
     }
 
-    public void Release(ActorBase actor) => EndScope();
+    public void Release(ActorBase actor) => _factory?.Dispose();
 
-    private EntityActor Host(DurableEntity entity, EntityQueue queue)
+    private object Create(IServiceProvider scope)
+    {
+        object[] arguments = IdType is null ? [] : [IdTypes.Parse(typeof(TEntity).Name, IdType, id)];
+        object entity = ActivatorUtilities.CreateInstance<TEntity>(scope, arguments);
+        (entity as DurableEntity)?.Attach(id, LogStray);
+        return entity;
+    }
+
+    private void LogStray(string problem, Exception cause) => type.Log.Error(cause, "{0}: {1}", type.NameOf(id), problem);
+
+    private EntityActor Host(DurableEntity entity, EntityFactory factory, EntityQueue queue)
     {
         var host = EntityHost.Of(InternalCurrentActorCellKeeper.Current!.System);
-        entity.SetId(id);
-        return new EntityActor(new StoredEntity(host, host.ClassOf(typeof(TEntity)), entity, id), queue);
+        var hosted = host.ClassOf(typeof(TEntity));
+        return new EntityActor(new StoredEntity(host, hosted, new EntityObject(host, hosted, factory, entity), id), queue);
     }
 
     private EntityQueue WrapMailbox(ActorCell cell)
@@ -51,11 +53,5 @@ internal sealed class EntityProducer<TEntity>(IServiceProvider services, EntityT
         var queue = new EntityQueue(mailbox.MessageQueue, cell.Self, type, id);
         MailboxQueues.Replace(mailbox, queue);
         return queue;
-    }
-
-    private void EndScope()
-    {
-        _ = _scope?.DisposeAsync().AsTask();
-        _scope = null;
     }
 }

@@ -18,15 +18,26 @@ internal sealed class FieldWatch
 
     private readonly List<(string Field, Func<object?> Read, object? Initial)> _watched = [];
     private readonly HashSet<object> _seen = new(ReferenceEqualityComparer.Instance);
+    private readonly Func<Type, IEnumerable<FieldInfo>> _fieldsOf = FieldsOf;
     private string? _unwatchable;
 
     /// <param name="twin">A second new instance. An object that both have, such as a service, belongs to neither.</param>
     public FieldWatch(object machine, object twin) => WatchContent(machine, twin, name: null);
 
+    /// <param name="fieldsOf">Chooses the fields to watch.</param>
+    public FieldWatch(object owner, Func<Type, IEnumerable<FieldInfo>> fieldsOf)
+    {
+        _fieldsOf = fieldsOf;
+        WatchContent(owner, twin: null, name: null);
+    }
+
     public static bool HasFields(object machine) => FieldsOf(machine.GetType()).Any();
 
     /// <summary>The name of a field that has changed, or that owns more than can be watched. Null when there is none.</summary>
-    public string? FindChanged()
+    public string? FindChanged() => FindChangedValue() ?? _unwatchable;
+
+    /// <summary>The name of a field that has certainly changed, or null.</summary>
+    public string? FindChangedValue()
     {
         foreach (var (name, read, initial) in _watched)
         {
@@ -34,7 +45,7 @@ internal sealed class FieldWatch
                 return name;
         }
 
-        return _unwatchable;
+        return null;
     }
 
     private static IEnumerable<FieldInfo> FieldsOf(Type type) =>
@@ -100,7 +111,7 @@ internal sealed class FieldWatch
 
     private void WatchFields(object owner, object? twin, string? outer)
     {
-        foreach (var field in FieldsOf(owner.GetType()).Where(field => !IsCachedView(field)))
+        foreach (var field in _fieldsOf(owner.GetType()).Where(field => !IsCachedView(field)))
         {
             var name = outer ?? StateFields.NameOf(field);
             var value = field.GetValue(owner);

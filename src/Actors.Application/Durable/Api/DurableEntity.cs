@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Actors.Durable;
 using Actors.Replication;
 using Actors.Typed;
@@ -8,6 +9,7 @@ namespace Actors;
 public abstract class DurableEntity
 {
     private string? _id;
+    private Action<string, Exception>? _logStray;
 
     private protected DurableEntity()
     {
@@ -16,6 +18,9 @@ public abstract class DurableEntity
     internal abstract object Value { get; set; }
 
     internal int StateVersion => Version;
+
+    /// <summary>A field of the application's class that <c>Apply</c> has changed; usually null. Only a replay can restore it.</summary>
+    internal string? FieldChangedByApply { get; private set; }
 
     internal TimeSpan TimeLimit => HandlerTimeout;
 
@@ -29,26 +34,47 @@ public abstract class DurableEntity
     protected virtual int Version => 1;
 
     /// <summary>The time of the request. In the handler of a timer, it is never before the timer's time.</summary>
-    protected DateTimeOffset WallTime => Turn.WallTime;
+    protected DateTimeOffset WallTime => TurnFor().WallTime;
 
-    private protected EntityTurn Turn => EntityTurn.Of(this);
+    /// <param name="logStray">Takes what happens after a handler has ended, and so reaches no caller.</param>
+    internal void Attach(string id, Action<string, Exception>? logStray = null)
+    {
+        _id = id;
+        _logStray = logStray;
+    }
 
-    internal void SetId(string id) => _id = id;
+    internal void LogStray(string problem, Exception cause) => _logStray?.Invoke(problem, cause);
 
     internal abstract void Reset();
 
-    internal abstract void Replay(object change);
+    internal void Replay(object change)
+    {
+        var watch = FieldChangedByApply is null ? EntityClass.Of(GetType()).Fields.Watch(this) : null;
+        try
+        {
+            ApplyToState(change);
+        }
+        finally
+        {
+            FieldChangedByApply ??= watch?.FindChangedValue();
+        }
+    }
 
     internal abstract void Convert(object? snapshot, int version);
 
     internal void Return(ReturnedMessage message) => OnReturned(message);
 
+    private protected abstract void ApplyToState(object change);
+
+    private protected EntityTurn TurnFor([CallerMemberName] string method = "") => EntityTurn.Of(this, method);
+
     /// <summary>Applies an event to the state now, and stores it with the request. Akka's <c>Tagged</c> gives it tags.</summary>
-    protected void Record(object change) => Turn.Record(change);
+    protected void Record(object change) => TurnFor().Record(change);
 
     /// <summary>Sends a message to another entity, exactly once. Messages to the same entity keep their order.</summary>
     /// <exception cref="InvalidOperationException">That entity has no handler for the message, or was not added.</exception>
-    protected void Send<TEntity>(string id, object message) where TEntity : DurableEntity => Turn.Send(typeof(TEntity), id, message);
+    protected void Send<TEntity>(string id, object message) where TEntity : DurableEntity =>
+        TurnFor().Send(typeof(TEntity), id, message);
 
     /// <inheritdoc cref="Send{TEntity}(string, object)"/>
     protected void Send<TEntity>(Guid id, object message) where TEntity : DurableEntity => Send<TEntity>(IdTypes.TextOf(id), message);
@@ -60,20 +86,21 @@ public abstract class DurableEntity
     /// <remarks><see cref="Timeout.InfiniteTimeSpan"/> cancels the timer.</remarks>
     protected void Schedule(string name, TimeSpan delay, object message)
     {
+        var now = TurnFor().WallTime;
         if (delay == Timeout.InfiniteTimeSpan)
             Cancel(name);
-        else if (delay > DateTimeOffset.MaxValue - WallTime)
+        else if (delay > DateTimeOffset.MaxValue - now)
             Schedule(name, DateTimeOffset.MaxValue, message);
         else
-            Turn.Schedule(new ScheduledTimer(name, WallTime + delay, message), delay);
+            TurnFor().Schedule(new ScheduledTimer(name, now + delay, message), delay);
     }
 
     /// <summary>Gives this entity a message at a time, exactly once. It replaces the timer with the same name.</summary>
     protected void Schedule(string name, DateTimeOffset time, object message) =>
-        Turn.Schedule(new ScheduledTimer(name, time, message), delay: TimeSpan.Zero);
+        TurnFor().Schedule(new ScheduledTimer(name, time, message), delay: TimeSpan.Zero);
 
     /// <summary>Removes a timer, also one that is due and has not been handled.</summary>
-    protected void Cancel(string name) => Turn.Cancel(name);
+    protected void Cancel(string name) => TurnFor().Cancel(name);
 
     /// <summary>Called as a handler when the target has refused a message. Undo the sender's part here.</summary>
     /// <exception cref="CommandRejectedException">Parks the return for an operator. That is the default.</exception>

@@ -18,11 +18,12 @@ public abstract class Entity<TState> : DurableEntity where TState : notnull
     protected TState State { get; private set; } = default!;
 
     /// <summary>A new state without events. The default calls the constructor that needs no arguments.</summary>
+    /// <remarks>If entities share a mutable object through it, and one of them changes that, all of them fail.</remarks>
     protected virtual TState Initial => (TState)EntityClass.Of(GetType()).State.Create();
 
     internal override void Reset() => State = Initial;
 
-    internal override void Replay(object change) =>
+    private protected override void ApplyToState(object change) =>
         State = Apply(State, change) ?? throw new InvalidOperationException($"{nameof(Apply)} has returned null: return the new state");
 
     internal override void Convert(object? snapshot, int version) => State = ConvertSnapshot(snapshot, version);
@@ -45,5 +46,5 @@ public abstract class Entity<TState, TEffect> : Entity<TState> where TState : no
     /// <summary>Stores an effect with the request. Its handler is called at least once, and its result comes exactly once.</summary>
     /// <param name="effect">It needs a <see cref="NameAttribute"/>.</param>
     /// <param name="key">See <see cref="Effect{TEffect}.Key"/>.</param>
-    protected void Emit(TEffect effect, string? key = null) => Turn.Emit(effect, key);
+    protected void Emit(TEffect effect, string? key = null) => TurnFor().Emit(effect, key);
 }

@@ -19,10 +19,10 @@ public sealed class EntityOutcome : ITurnOutput
     private readonly List<ScheduledTimer> _timers = [];
     private readonly List<string> _cancelled = [];
     private readonly List<object> _effects = [];
+    private readonly Action<object> _onRecord;
 
-    internal EntityOutcome()
-    {
-    }
+    /// <param name="onRecord">Sees each event before <c>Apply</c> does.</param>
+    internal EntityOutcome(Action<object> onRecord) => _onRecord = onRecord;
 
     /// <summary>Null for a handler without a reply.</summary>
     public object? Reply { get; internal set; }
@@ -42,7 +42,11 @@ public sealed class EntityOutcome : ITurnOutput
     /// <summary>The effects of <c>Emit</c>.</summary>
     public IReadOnlyList<object> Effects => _effects;
 
-    void ITurnOutput.Record(object change) => _events.Add(EntityTurn.Untagged(change));
+    void ITurnOutput.Record(object change)
+    {
+        _events.Add(EntityTurn.Untagged(change));
+        _onRecord(_events[^1]);
+    }
 
     void ITurnOutput.Send(SentMessage message) => _messages.Add(message);
 

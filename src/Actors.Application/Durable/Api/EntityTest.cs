@@ -9,18 +9,31 @@ namespace Actors;
 public sealed class EntityTest<TState> where TState : notnull
 {
     private readonly Entity<TState> _entity;
+    private readonly EntityClass _class;
+    private readonly MutationCheck _mutations;
+    private readonly SharedInitial _sharedInitial;
+    private readonly ReplayCheck _replays = new(StateJson.Default);
+
+    /// <summary>A copy of the object from before its first state. It stands in for the constructor.</summary>
+    private readonly DurableEntity _unused;
+
+    /// <summary>Copies of the events, because <c>Apply</c> may keep and change their parts.</summary>
     private readonly List<object> _history = [];
-    private readonly MutationCheck _mutations = new(state => JsonCodec.Default.Encode(state));
 
     /// <summary>Gives a new entity its id and its initial state.</summary>
     /// <exception cref="ConfigurationException">The class would fail the start of a host.</exception>
     public EntityTest(Entity<TState> entity, string id = "test")
     {
         ArgumentNullException.ThrowIfNull(entity);
-        EntityClass.Of(entity.GetType()).RequireValid();
+        _class = EntityClass.Of(entity.GetType());
+        _class.RequireValid();
         _entity = entity;
-        entity.SetId(id);
+        _mutations = new MutationCheck(_class.State, StateJson.Default);
+        entity.Attach(id);
+        _unused = new DeepCopy(_class.Fields).OfEntity(entity);
         entity.Reset();
+        _sharedInitial = new SharedInitial(entity, NewTwin());
+        BeginChecks();
     }
 
     /// <summary>The state after all events so far.</summary>
@@ -32,29 +45,44 @@ public sealed class EntityTest<TState> where TState : notnull
     /// <summary>Applies earlier events.</summary>
     public EntityTest<TState> Given(params object[] events)
     {
-        _history.AddRange(events);
-        Array.ForEach(events, _entity.Replay);
+        ArgumentNullException.ThrowIfNull(events);
+        foreach (var change in events)
+        {
+            var copy = CopyOf(change);
+            _entity.Replay(change);
+            _history.Add(copy);
+            AddToChecks(copy);
+        }
+
+        _sharedInitial.RequireUnchanged();
         return this;
     }
 
     /// <summary>Handles a request, a message or a timer's message. It throws what the handler throws, and then keeps its state.</summary>
+    /// <exception cref="InvalidOperationException">A replay of all events gives another state.</exception>
+    /// <exception cref="ConfigurationException">The entity has changed an initial state that all entities of its class share.</exception>
     public async Task<EntityOutcome> WhenAsync(object request)
     {
         ArgumentNullException.ThrowIfNull(request);
-        var outcome = new EntityOutcome();
+        List<object> events = [];
+        var outcome = new EntityOutcome(change => events.Add(CopyOf(change)));
         try
         {
             var turn = new EntityTurn(_entity, outcome) { WallTime = WallTime, Mutations = _mutations };
             outcome.Reply = await turn.RunAsync(request).ConfigureAwait(false);
+            _sharedInitial.RequireUnchanged();
+            events.ForEach(AddToChecks);
+            if (events.Count > 0 && _replays.TakeTurn())
+                _replays.RequireSameState(_entity, new DeepCopy(_class.Fields).OfEntity(_unused));
         }
         catch (Exception)
         {
-            _entity.Reset();
-            _history.ForEach(_entity.Replay);
+            _sharedInitial.RequireUnchanged();
+            Undo();
             throw;
         }
 
-        _history.AddRange(outcome.Events);
+        _history.AddRange(events);
         return outcome;
     }
 
@@ -66,5 +94,39 @@ public sealed class EntityTest<TState> where TState : notnull
     {
         ArgumentNullException.ThrowIfNull(message);
         return WhenAsync(new ReturnedMessage(target, message.Id, reason, message.Message));
+    }
+
+    private object CopyOf(object change) => new DeepCopy(_class.Fields).Of(change);
+
+    private DurableEntity NewTwin()
+    {
+        var twin = new DeepCopy(_class.Fields).OfEntity(_unused);
+        twin.Reset();
+        return twin;
+    }
+
+    private void BeginChecks()
+    {
+        _replays.Begin(fresh => fresh.Reset());
+        _history.ForEach(AddToChecks);
+    }
+
+    private void AddToChecks(object change) => _replays.Add(() => [CopyOf(change)]);
+
+    // The other fields stay as they are, because the test may have set them.
+    private void Undo()
+    {
+        if (_entity.FieldChangedByApply is null)
+        {
+            _entity.Value = NewTwin().Value;
+        }
+        else
+        {
+            new DeepCopy(_class.Fields).Assign(_unused, _entity);
+            _entity.Reset();
+        }
+
+        _history.ForEach(change => _entity.Replay(CopyOf(change)));
+        BeginChecks();
     }
 }

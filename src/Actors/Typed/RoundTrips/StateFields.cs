@@ -7,7 +7,8 @@ namespace Actors.Typed.RoundTrips;
 
 /// <summary>Finds the fields that hold the state of a value: all but those that the application has marked as ignored or derived.</summary>
 /// <param name="derived">Members that count as marked with <see cref="DerivedAttribute"/>.</param>
-internal sealed class StateFields(IReadOnlyCollection<Place> derived)
+/// <param name="includesIgnored">True also finds the members that JSON ignores.</param>
+internal sealed class StateFields(IReadOnlyCollection<Place> derived, bool includesIgnored = false)
 {
     public const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
@@ -68,7 +69,7 @@ internal sealed class StateFields(IReadOnlyCollection<Place> derived)
 
     private bool IsIgnored(MemberInfo member)
     {
-        var isLeftOut = IsIgnoredByJson(member) || IsIgnoredByFallback(member);
+        var isLeftOut = !includesIgnored && (IsIgnoredByJson(member) || IsIgnoredByFallback(member));
         return IsDerived(member) || (isLeftOut && HasStorage(member));
     }
 }

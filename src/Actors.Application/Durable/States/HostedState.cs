@@ -1,0 +1,43 @@
+using System.Collections.Concurrent;
+using Akka.Event;
+
+namespace Actors.Durable;
+
+/// <summary>What one node knows of the state of one class of entities.</summary>
+internal sealed class HostedState(EntityClass entity, StateShape shape, ILoggingAdapter log)
+{
+    /// <summary>The text of an application's exception may differ each time.</summary>
+    private const int MaxWarnings = 100;
+
+    private readonly ConcurrentDictionary<string, bool> _warnings = [];
+    private readonly Lock _lock = new();
+    private volatile SharedInitial? _sharedInitial;
+
+    public StateShape Shape => shape;
+
+    /// <summary>Finds out what initial states share. That must happen before any entity of the class applies an event.</summary>
+    public void WatchInitial(EntityFactory objects)
+    {
+        if (_sharedInitial is not null)
+            return;
+        lock (_lock)
+        {
+            if (_sharedInitial is not null)
+                return;
+            using var one = objects.CreateSpare();
+            using var other = objects.CreateSpare();
+            one.Entity.Reset();
+            other.Entity.Reset();
+            _sharedInitial = new SharedInitial(one.Entity, other.Entity);
+        }
+    }
+
+    /// <inheritdoc cref="SharedInitial.RequireUnchanged"/>
+    public void RequireInitialUnchanged() => _sharedInitial?.RequireUnchanged();
+
+    public void WarnOnce(string problem)
+    {
+        if (_warnings.Count < MaxWarnings && _warnings.TryAdd(problem, true))
+            log.Warning("a {0} {1}", entity.Type.Name, problem);
+    }
+}

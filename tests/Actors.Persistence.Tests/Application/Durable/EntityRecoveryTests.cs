@@ -105,7 +105,7 @@ public sealed class EntityRecoveryTests : NotebookTest
             }
             """;
         await StartAsync();
-        await RunAsync("record a; tag b; in 900000 record c; send bob see it", token: "one");
+        await RunAsync("record A; tag B; in 900000 record c; send bob see it", token: "one");
         await StartAsync();
 
         var all = App.System.ReadJournalFor<ReplicatedReadJournal>(ReplicatedReadJournal.Identifier).CurrentAllEvents(Offset.NoOffset());
@@ -113,6 +113,7 @@ public sealed class EntityRecoveryTests : NotebookTest
 
         Assert.Equal(["A adapted", "B tagged"], events.Select(each => $"{((Jotted)each.Event).Text} {each.Tags.Single()}"));
         Assert.Equal(["A", "B"], await RunAsync());
+        Assert.Contains("Notes.Lines", (await Assert.ThrowsAsync<EntityFailedException>(() => RunAsync("record c"))).Message);
     }
 
     private Task RestartAsync(Knobs knobs)

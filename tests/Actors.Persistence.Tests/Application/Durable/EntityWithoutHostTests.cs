@@ -1,5 +1,5 @@
-using Actors.Durable;
 using Actors.Replication;
+using Akka.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Persistence.Tests.Application.Durable;
@@ -32,9 +32,81 @@ public sealed class EntityWithoutHostTests
     }
 
     [Fact]
-    public void The_shape_of_a_state_follows_its_members_and_not_its_name()
+    public Task A_refusal_leaves_an_initial_state_of_the_object_as_it_was() => RequireUndoAsync(new InitialAsProperty());
+
+    [Fact]
+    public Task A_refusal_leaves_a_field_of_the_class_as_it_was() => RequireUndoAsync(new FieldOfTheClass());
+
+    [Fact]
+    public async Task An_initial_state_that_all_objects_share_fails_when_it_is_changed()
     {
-        Assert.Equal(new StateType(typeof(List<Jotted>)).Shape, new StateType(typeof(List<LateNews>)).Shape);
-        Assert.NotEqual(new StateType(typeof(List<Jotted>)).Shape, new StateType(typeof(List<Errand>)).Shape);
+        var test = new EntityTest<Money>(new InitialAsStatic<EntityWithoutHostTests>());
+
+        var failure = await Assert.ThrowsAsync<ConfigurationException>(() => test.WhenAsync(new PayIn(1)));
+
+        Assert.Contains("Initial => new()", failure.Message);
+    }
+
+    [Fact]
+    public async Task An_Apply_that_makes_a_new_Guid_fails_with_its_member()
+    {
+        var test = new EntityTest<Money>(new Forgetful());
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => test.WhenAsync(new PayIn(1)));
+
+        Assert.Contains("Money.Stamp has another value after a replay", failure.Message);
+    }
+
+    [Fact]
+    public async Task An_Apply_may_keep_and_change_the_parts_of_an_event()
+    {
+        var test = new EntityTest<Notes>(new Adopting()).Given(new Notes(["a"]));
+
+        await test.WhenAsync(new Jotted("b"));
+        await Assert.ThrowsAsync<CommandRejectedException>(() => test.WhenAsync(new Jotted("")));
+        await test.WhenAsync(new Jotted("c"));
+
+        Assert.Equal(["a", "b", "c"], test.State.Lines);
+    }
+
+    [Fact]
+    public async Task A_long_history_is_replayed_at_ever_fewer_writes()
+    {
+        const int Writes = 4_000;
+        var knobs = new Knobs();
+        var test = new EntityTest<Notes>(new Notebook(knobs, services: null!));
+
+        for (var i = 0; i < Writes; i++)
+            await test.WhenAsync(new Script("record a"));
+
+        Assert.InRange(knobs.Applied, 2 * Writes, 260 * Writes);
+    }
+
+    private static async Task RequireUndoAsync(Purse purse)
+    {
+        var test = new EntityTest<Money>(purse).Given(new PaidIn(100));
+
+        await Assert.ThrowsAsync<CommandRejectedException>(() => test.WhenAsync(new PayIn(5, IsRefused: true)));
+
+        Assert.Equal(101L, (await test.WhenAsync(new PayIn(1))).Reply);
+    }
+
+    private sealed class Adopting : Entity<Notes>, IHandles<Jotted>
+    {
+        protected override Notes Initial => new([]);
+
+        public void Handle(Jotted message)
+        {
+            Record(message);
+            if (message.Text.Length == 0)
+                throw new CommandRejectedException("empty");
+        }
+
+        protected override Notes Apply(Notes state, object change)
+        {
+            if (change is Jotted jotted)
+                state.Lines.Add(jotted.Text);
+            return change as Notes ?? state;
+        }
     }
 }

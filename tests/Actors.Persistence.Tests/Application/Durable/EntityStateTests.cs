@@ -1,0 +1,192 @@
+using System.Text.Json.Serialization;
+using Actors.Durable;
+using Actors.Persistence.EntityStore;
+using Actors.Replication.Operations;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Actors.Persistence.Tests.Application.Durable;
+
+/// <summary>A class that is careless with its state gets the right answers, or a failure with the fix.</summary>
+[Gate]
+public sealed class EntityStateTests : NotebookTest
+{
+    private static readonly PayIn Look = new(0, Times: 0);
+
+    [Fact]
+    public async Task A_shared_initial_state_fails_before_anything_is_stored_and_shows_nobody_the_money_of_another()
+    {
+        await StartAsync<InitialAsStatic<EntityStateTests>>();
+        Assert.Equal(0, await Book("bob").Ask(Look));
+
+        var failure = await Assert.ThrowsAsync<EntityFailedException>(() => Book().Ask(new PayIn(100)));
+
+        Assert.Contains("Initial => new()", failure.Message);
+        Assert.True(failure.NotApplied);
+        Assert.Equal(0, (await StartOfAsync("books|ann")).Highest);
+        await Assert.ThrowsAsync<EntityFailedException>(() => Book("bob").Ask(Look));
+    }
+
+    [Fact]
+    public async Task A_list_that_initial_states_share_is_found_and_allowed_while_nobody_changes_it()
+    {
+        await StartAsync<SharedList>();
+
+        Assert.Equal(1, await Book().Ask(new PayIn(1)));
+
+        var failure = await Assert.ThrowsAsync<EntityFailedException>(() => Book("bob").Ask(new PayIn(-1)));
+        Assert.Contains("share Notes.Lines", failure.Message);
+    }
+
+    [Fact]
+    public async Task A_refusal_without_events_replays_nothing()
+    {
+        await StartAsync<CountingPurse>();
+        await Book().Ask(new PayIn(1, Times: 50));
+        var applied = Knobs.Applied;
+
+        await Assert.ThrowsAsync<OperationFailedException>(() => Book().Ask(Look with { IsRefused = true }));
+
+        Assert.Equal(50, await Book().Ask(Look));
+        Assert.Equal(applied, Knobs.Applied);
+    }
+
+    [Fact]
+    public async Task An_Apply_that_makes_a_new_Guid_fails_with_its_member_and_stores_nothing()
+    {
+        await StartAsync<Forgetful>();
+
+        var failure = await Assert.ThrowsAsync<EntityFailedException>(() => Book().Ask(new PayIn(1)));
+
+        Assert.Contains("Money.Stamp has another value after a replay", failure.Message);
+        Assert.Equal(0, (await StartOfAsync("books|ann")).Highest);
+    }
+
+    [Fact]
+    public async Task An_Apply_that_throws_in_a_recovery_is_named_with_its_event()
+    {
+        await StartAsync<CountingPurse>();
+        await Book().Ask(new PayIn(1));
+        Knobs.IsAway = true;
+        await StartAsync<CountingPurse>();
+
+        var failure = await Assert.ThrowsAsync<EntityFailedException>(() => Book().Ask(Look));
+
+        Assert.Contains("its Apply threw FormatException for PaidIn, event 1 of 'books|ann': broken", failure.Message);
+    }
+
+    [Fact]
+    public async Task A_snapshot_is_not_used_after_a_member_has_got_another_name_in_the_JSON()
+    {
+        await StartAsync<CountingPurse>();
+        await Book().Ask(new PayIn(10, Times: 99));
+        var host = EntityHost.Of(App.System);
+        var renamed = """{"cents":990,"Stamp":"00000000-0000-0000-0000-000000000000"}"""u8.ToArray();
+        byte[] bytes = [.. MessageCodec.TypeOf(host.Stored.Encode(new Money())).Span, .. renamed];
+        await StoreLegacySnapshotAsync<CountingPurse>("books|ann", new Content(0, 0, bytes));
+
+        await StartAsync<CountingPurse>();
+
+        Assert.Equal(990, await Book().Ask(Look));
+    }
+
+    [Fact]
+    public async Task A_snapshot_of_the_former_release_stays_valid_for_a_state_that_can_lose_nothing()
+    {
+        await StartAsync();
+        var lines = await RunAsync("times 100 record #");
+        await StoreLegacySnapshotAsync<Notebook>("book-ann", (await StartOfAsync("book-ann")).Snapshot!.Content);
+        Knobs = new Knobs();
+
+        await StartAsync();
+
+        Assert.Equal(lines, await RunAsync());
+        Assert.Equal(0, Knobs.Applied);
+    }
+
+    [Fact]
+    public async Task A_snapshot_of_the_former_release_is_replaced_by_the_events_for_any_other_state()
+    {
+        await StartAsync<Hiding>();
+        await Book().Ask(new PayIn(1, Times: 100));
+        var lossy = EntityHost.Of(App.System).Stored.Encode(new Hidden());
+        await StoreLegacySnapshotAsync<Hiding>("book-ann", new Content(0, 0, lossy));
+
+        await StartAsync<Hiding>();
+
+        Assert.Equal(100, await Book().Ask(Look));
+    }
+
+    [Fact]
+    public async Task An_entity_with_deleted_events_keeps_its_snapshots_and_warns_of_their_loss()
+    {
+        await StartAsync<OrdinaryNotebook>();
+        await RunAsync("record a");
+        await RunAsync("compact");
+        await StartAsync<Hiding>();
+
+        await Book().Ask(new PayIn(1));
+
+        Assert.Equal(2, (await StartOfAsync("book-ann")).Snapshot?.Number);
+        await App.LogsAsync("cannot replay its deleted events, so it stores a snapshot that changes its state: Hidden.Cents");
+        await StoreLegacySnapshotAsync<Notebook>("book-ann", (await StartOfAsync("book-ann")).Snapshot!.Content);
+        await StartAsync<Hiding>();
+        await Book().Ask(Look);
+        await App.LogsAsync("uses a snapshot with other members than Hidden has now");
+    }
+
+    private Task<EntityStart> StartOfAsync(string id) => Journal.Unchecked[0].Entities.ReadStartAsync(id);
+
+    private async Task StoreLegacySnapshotAsync<TEntity>(string id, Content content)
+    {
+        var start = await StartOfAsync(id);
+        var shape = EntityHost.Of(App.System).StateOf(new HostedClass("books", EntityClass.Of(typeof(TEntity)))).Shape;
+        var commit = new EntityCommit
+        {
+            PersistenceId = System.Text.Encoding.UTF8.GetBytes(id),
+            Head = start.Head,
+            Highest = start.Highest,
+            Snapshot = new EntitySnapshot(start.Highest, Version: 1, shape.LegacyHash, content),
+        };
+        Assert.Equal(CommitResult.Stored, (await Journal.Unchecked[0].Entities.CommitAsync(id, commit)).Result);
+    }
+
+    [Name("purse-hidden")]
+    internal sealed record Hidden([property: JsonIgnore] long Cents = 0);
+
+    [PersistenceId("book-{id}")]
+    private sealed class Hiding : Entity<Hidden>, IHandles<PayIn, long>
+    {
+        public long Handle(PayIn request)
+        {
+            for (var i = 0; i < request.Times; i++)
+                Record(new PaidIn(request.Cents));
+            return State.Cents;
+        }
+
+        protected override Hidden Apply(Hidden state, object change) => new(state.Cents + ((PaidIn)change).Cents);
+
+        protected override Hidden ConvertSnapshot(object? snapshot, int version) => new();
+    }
+
+    /// <summary>Changes its list for a negative amount, and else replaces it.</summary>
+    private sealed class SharedList : Entity<Notes>, IHandles<PayIn, long>
+    {
+        private static readonly Notes Empty = new([]);
+
+        protected override Notes Initial => Empty with { };
+
+        public long Handle(PayIn request)
+        {
+            Record(new PaidIn(request.Cents));
+            return State.Lines.Count;
+        }
+
+        protected override Notes Apply(Notes state, object change)
+        {
+            if (change is not PaidIn { Cents: < 0 })
+                return new([.. state.Lines, "in"]);
+            state.Lines.Add("out");
+            return state;
+        }
+    }
+}

@@ -1,0 +1,72 @@
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Actors.Persistence.Tests.Application.Durable;
+
+/// <summary>Code that a handler does not await ends no process, and loses nothing in silence.</summary>
+[Gate]
+public sealed class StrayCodeTests : NotebookTest
+{
+    [Fact]
+    public async Task A_request_waits_for_the_async_lambdas_of_ForEach_and_fails_with_them()
+    {
+        await StartAsync<Hasty>();
+
+        await RunAsync("for-each a b");
+        var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => RunAsync("for-each c reject"));
+
+        Assert.Equal("no", refusal.Message);
+        Assert.Equal(["a", "b"], (await RunAsync()).Order());
+    }
+
+    [Theory]
+    [InlineData("forget a", "Record was called after its handler of Script had ended")]
+    [InlineData("other-thread a", "Record was called after its handler of Script had ended")]
+    [InlineData("other-thread reject", "its handler of Script has left code behind that has thrown")]
+    public async Task Late_code_is_logged_with_its_entity_and_the_process_lives(string steps, string line)
+    {
+        await StartAsync<Hasty>();
+        await RunAsync(steps);
+
+        Knobs.Go.SetResult();
+
+        await App.LogsAsync($"Hasty 'ann': {line}");
+        Assert.Contains(App.Log, logged => logged.Text.Contains("Hasty.Note", StringComparison.Ordinal));
+        Assert.Empty(await RunAsync());
+    }
+
+    private sealed class Hasty(Knobs knobs) : Entity<Notes>, IHandles<Script, Notes>
+    {
+        protected override Notes Initial => new([]);
+
+        public Notes Handle(Script request)
+        {
+            // A lambda that captures only the entity is one of its methods, and already fails the start.
+            var go = knobs.Go.Task;
+            var pause = Task.Delay(20);
+            switch (request.Steps.Split(' '))
+            {
+                case ["for-each", .. var texts]:
+                    Array.ForEach(texts, async text => await NoteAfterAsync(pause, text));
+                    break;
+                case ["forget", var text]:
+                    _ = NoteAfterAsync(go, text);
+                    break;
+                case ["other-thread", .. var texts]:
+                    _ = Task.Run(() => Array.ForEach(texts, async text => await NoteAfterAsync(go, text)));
+                    break;
+            }
+
+            return new([.. State.Lines]);
+        }
+
+        protected override Notes Apply(Notes state, object change) => new([.. state.Lines, ((Jotted)change).Text]);
+
+        private async Task NoteAfterAsync(Task wait, string text)
+        {
+            await wait;
+            Record(text is "reject" ? throw new CommandRejectedException("no") : new Jotted(text));
+        }
+    }
+}

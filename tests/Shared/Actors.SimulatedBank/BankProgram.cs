@@ -60,6 +60,8 @@ internal static class BankProgram
             .AddEntity<Ledger>("ledgers", shards: 8)
             .AddEntity<Account>("accounts", shards: 4)
             .AddEntity<Show>("shows", shards: 2)
+            .AddEntity<Shop>("shops", shards: 2)
+            .AddEntity<Till>("tills", shards: 2)
             .AddEffectHandler<Payments>("shows", new() { ClaimTimeout = TimeSpan.FromSeconds(4) })
             .AddProjection<EntryCount>("entries")
             .AddTopic<Append>("news"));

@@ -21,6 +21,7 @@ public sealed class ApplicationSwarm
     private readonly SimulatedCluster _cluster;
     private readonly Witness _witness;
     private readonly Customers _customers;
+    private readonly Shoppers _shoppers;
     private readonly Random _random;
     private readonly bool _isOrderly;
     private readonly bool _isMixed;
@@ -33,6 +34,7 @@ public sealed class ApplicationSwarm
         _witness = new Witness(cluster.Log);
         _customers = new Customers(cluster, _witness);
         _random = cluster.Random;
+        _shoppers = new Shoppers(_random, _witness);
         _isOrderly = _random.Next(5) == 0;
         _isMixed = _random.Next(4) == 0;
         var journals = $"akka.persistence.journal.replicated.groups = {_random.Next(1, 3)}";
@@ -42,7 +44,7 @@ public sealed class ApplicationSwarm
             var declared = services.Select(service => service.ImplementationInstance).OfType<ActorsBuilder>().Single();
             declared.DirectCalls = !_isMixed || _random.Next(2) == 0;
             declared.ConfigureAkka(akka => akka.AddHocon(journals, HoconAddMode.Prepend));
-            services.AddSingleton(_witness);
+            services.AddSingleton(_witness).AddSingleton<ILoggerProvider, InvariantWatch>();
         };
         cluster.FaultKinds = _isOrderly
             ? [FaultKind.RollingRestart]
@@ -137,7 +139,9 @@ public sealed class ApplicationSwarm
         {
             if (!node.IsRunning)
                 return;
-            if (_random.Next(2) == 0)
+            if (_random.Next(12) == 0)
+                await _shoppers.UseAsync(node, ++_numbers);
+            else if (_random.Next(2) == 0)
                 await _customers.UseAsync(node, ++_numbers);
             else if (_random.Next(6) == 0)
                 await PublishAsync(node, ++_numbers);
@@ -239,5 +243,6 @@ public sealed class ApplicationSwarm
         });
         _witness.CheckOrderOfBroadcasts();
         await _cluster.EventuallyAsync(() => _customers.AuditAsync(nodes[0]));
+        await _cluster.EventuallyAsync(() => _shoppers.AuditAsync(nodes[0]));
     }
 }

@@ -40,6 +40,10 @@ internal sealed class Customers(SimulatedCluster cluster, Witness witness)
         {
             _hasCounted[number] = false;
         }
+        catch (EntityFailedException e) when (!e.IsTransient)
+        {
+            witness.Require(holds: false, "The Live State Equals Its Replay", e.Message);
+        }
     }
 
     /// <summary>Throws until all messages, timers and effects are done.</summary>

@@ -84,6 +84,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
             var turn = entity.NewTurn(changes, origin, time);
             ReadOnlyMemory<byte> reply = default;
             Exception? failure = null;
+            IsLoaded = false;       // until the turn is known to be sound, or is undone
             try
             {
                 var result = await turn.RunAsync(message).ConfigureAwait(false);
@@ -94,7 +95,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
                 failure = e;
             }
 
-            RequireInitialUnchanged();
+            entity.RequireInitialUnchanged();
             if (origin.HaveAsksSwapped)
             {
                 await PrepareNextRunAsync(turn, origin).ConfigureAwait(false);
@@ -107,10 +108,10 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
                 return Failed(message, changes, failure, hasCaller);
             }
 
-            if (entity.CheckReplay(changes, Address.PersistenceId, _lastEvent) is not { } difference)
-                return new Decision(new EntityAnswer { Kind = AnswerKind.Replied, Payload = reply }, changes, Failure: null);
-            IsLoaded = false;
-            return Failed(message, changes, difference, hasCaller);
+            if (entity.CheckReplay(changes, Address.PersistenceId, _lastEvent) is { } difference)
+                return Failed(message, changes, difference, hasCaller);
+            IsLoaded = true;
+            return new Decision(new EntityAnswer { Kind = AnswerKind.Replied, Payload = reply }, changes, Failure: null);
         }
     }
 
@@ -178,14 +179,6 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         if (hasCaller || !TransientFailures.Include(failure))
             host.Log.Error(failure, "{0} has failed in its handler of {1}, and stores nothing of it", Name, message.GetType().Name);
         return new Decision(EntityAnswer.Of(AnswerKind.Threw, EntityFailure.OfHandler(failure).Reason), changes, failure);
-    }
-
-    // An exception leaves the entity unloaded.
-    private void RequireInitialUnchanged()
-    {
-        IsLoaded = false;
-        entity.RequireInitialUnchanged();
-        IsLoaded = true;
     }
 
     private async Task PrepareNextRunAsync(EntityTurn turn, CallOrigin origin)

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Actors.Durable;
 using Actors.Persistence;
 using Akka.Actor;
@@ -8,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Actors;
 
 /// <summary>Creates one entity, again after each restart. Each object has a scope of the services, which ends with it.</summary>
+[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "Akka calls Release.")]
 internal sealed class EntityProducer<TEntity>(IServiceProvider services, EntityType type, string id) : IIndirectActorProducer
     where TEntity : class
 {

@@ -19,19 +19,23 @@ internal sealed class FieldWatch
     private readonly List<(string Field, Func<object?> Read, object? Initial)> _watched = [];
     private readonly HashSet<object> _seen = new(ReferenceEqualityComparer.Instance);
     private readonly Func<Type, IEnumerable<FieldInfo>> _fieldsOf = FieldsOf;
+    private readonly int _maxValues = MaxValues;
     private string? _unwatchable;
 
     /// <param name="twin">A second new instance. An object that both have, such as a service, belongs to neither.</param>
     public FieldWatch(object machine, object twin) => WatchContent(machine, twin, name: null);
 
     /// <param name="fieldsOf">Chooses the fields to watch.</param>
-    public FieldWatch(object owner, Func<Type, IEnumerable<FieldInfo>> fieldsOf)
+    public FieldWatch(object owner, Func<Type, IEnumerable<FieldInfo>> fieldsOf, int maxValues = MaxValues)
     {
+        _maxValues = maxValues;
         _fieldsOf = fieldsOf;
         WatchContent(owner, twin: null, name: null);
     }
 
     public static bool HasFields(object machine) => FieldsOf(machine.GetType()).Any();
+
+    public bool Covers(object value) => _seen.Contains(value);
 
     /// <summary>The name of a field that has changed, or that owns more than can be watched. Null when there is none.</summary>
     public string? FindChanged() => FindChangedValue() ?? _unwatchable;
@@ -90,7 +94,7 @@ internal sealed class FieldWatch
             return;
         var size = Math.Max(_seen.Count, _watched.Count + ((value as Array)?.Length ?? 0));
         var alike = twin?.GetType() == value.GetType() ? twin : null;
-        if (HidesData(value.GetType()) || size > MaxValues)
+        if (HidesData(value.GetType()) || size > _maxValues)
             _unwatchable = name;
         else if (value is Array array)
             WatchItems(array, (Array?)alike, name!);

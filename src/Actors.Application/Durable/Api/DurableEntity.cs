@@ -19,7 +19,7 @@ public abstract class DurableEntity
 
     internal int StateVersion => Version;
 
-    /// <summary>A field of the application's class that <c>Apply</c> has changed; usually null. Only a replay can restore it.</summary>
+    /// <summary>A field of the application's class that <c>Apply</c> has changed, or that is too large to tell; usually null.</summary>
     internal string? FieldChangedByApply { get; private set; }
 
     internal TimeSpan TimeLimit => HandlerTimeout;
@@ -56,7 +56,7 @@ public abstract class DurableEntity
         }
         finally
         {
-            FieldChangedByApply ??= watch?.FindChangedValue();
+            FieldChangedByApply ??= watch?.FindChanged();
         }
     }
 

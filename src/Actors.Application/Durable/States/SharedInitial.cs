@@ -8,7 +8,7 @@ namespace Actors.Durable;
 /// <summary>Watches the mutable objects that the initial states of all entities of a class have in common. Usually there are none.</summary>
 internal sealed class SharedInitial
 {
-    private readonly (Place Place, FieldWatch Watch)[] _shared;
+    private readonly List<(Place Place, FieldWatch Watch)> _shared = [];
     private readonly Type _entity;
 
     /// <param name="entity">An object with its initial state.</param>
@@ -18,12 +18,11 @@ internal sealed class SharedInitial
         _entity = entity.GetType();
         var fields = EntityClass.Of(_entity).Fields;
         var ofTwin = ObjectGraph.MutableIn(twin.Value, fields.Of).Select(each => each.Value).ToHashSet(ReferenceEqualityComparer.Instance);
-        _shared =
-        [
-            .. from each in ObjectGraph.MutableIn(entity.Value, fields.Of)
-               where ofTwin.Remove(each.Value)
-               select (each.Place, new FieldWatch(new StrongBox<object>(each.Value), fields.Of)),
-        ];
+        foreach (var (value, place) in ObjectGraph.MutableIn(entity.Value, fields.Of))
+        {
+            if (ofTwin.Contains(value) && !_shared.Exists(known => known.Watch.Covers(value)))
+                _shared.Add((place, new FieldWatch(new StrongBox<object>(value), fields.Of, maxValues: int.MaxValue)));
+        }
     }
 
     /// <exception cref="ConfigurationException">One of the objects has changed, so no state of the class can be trusted.</exception>

@@ -16,7 +16,9 @@ internal sealed class StateShape
         var parts = declared.Select(each => Describe(each, json)).Order(StringComparer.Ordinal);
         Hash = HashOf($"JSON {string.Join('|', parts)}");
         LegacyHash = HashOf(DescribeFields(type, seen: []));
-        CanLoseNothing = json.IsStoredAsJson(type) && KeepsAll(json.ExactShapesOf(type).Of(type), isRepeated: false, seen: []);
+        CanLoseNothing = json.IsStoredAsJson(type)
+            ? KeepsAll(json.ExactShapesOf(type).Of(type), isRepeated: false, seen: [])
+            : DeepEquality.IsScalar(type);
     }
 
     public long Hash { get; }

@@ -49,6 +49,18 @@ internal class ArchivedApplication : IDisposable
     /// <summary>The application's own web server in each process.</summary>
     public IReadOnlyList<HttpNode> Servers => [.. _nodes.Select(node => node.Web)];
 
+    /// <summary>What the first process has written.</summary>
+    public string Log => _nodes[0].Process.Log;
+
+    /// <summary>Kills a process, and starts another program in its place.</summary>
+    public void Restart(int node, IReadOnlyList<string> program)
+    {
+        var process = _nodes[node].Process;
+        process.Kill();
+        process.CommandLine = program;
+        process.Start();
+    }
+
     public Task HealthyAsync() => Task.WhenAll(_nodes.Select(node => RealCluster.UntilAsync($"{node.Web.Url} is ready", async () =>
         await node.Web.SendAsync(HttpMethod.Get, "healthz") is { Status: 200 } answer ? answer : null)));
 
@@ -146,7 +158,7 @@ internal class ArchivedApplication : IDisposable
         foreach (var id in ids.Select(each => $"{each["id"]}"))
         {
             records[id] =
-                from row in await ListAsync($"journals/persistence/{kind}?id={id}&", kind)
+                from row in await ListAsync($"journals/persistence/{kind}?id={Uri.EscapeDataString(id)}&", kind)
                 select new[] { row["sequenceNr"], row["time"], row["serializer"], row["manifest"], showPayload(row["payload"]) };
         }
 

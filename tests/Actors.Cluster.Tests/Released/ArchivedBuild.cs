@@ -11,9 +11,11 @@ public abstract class ArchivedBuild(string archive, string name, string librarie
 
     private string Output => _scratch.File("bin");
 
-    public async Task InitializeAsync()
+    public Task InitializeAsync() => CompileAsync(Path.Combine(SourceTree.Root, librariesOf, "bin", SourceTree.Configuration, "net10.0"));
+
+    /// <param name="libraries">The output folder of that project, of any version.</param>
+    public async Task CompileAsync(string libraries)
     {
-        var libraries = Path.Combine(SourceTree.Root, librariesOf, "bin", SourceTree.Configuration, "net10.0");
         var folder = await ReleasedArchive.UnpackAsync(archive, _scratch);
         string[] build =
         [
@@ -46,3 +48,5 @@ public sealed class ReleasedShopBuild() : ArchivedBuild(ReleasedArchive.Fourth, 
 public sealed class EntityShopBuild() : ArchivedBuild(ReleasedArchive.Fifth, "Shop", "docs/samples/Actors.Bank");
 
 public sealed class ImportedJournalBuild() : ArchivedBuild(ReleasedArchive.Fifth, "Moved", "tests/Shared/Actors.SqlLibraries");
+
+public sealed class EntityBankBuild() : ArchivedBuild(ReleasedArchive.Sixth, "Bank", "docs/samples/Actors.Bank");

@@ -18,6 +18,9 @@ internal static class ReleasedArchive
     /// <summary>The archive with increments, an application with entities, and a journal that was imported from SQL.</summary>
     public const string Fifth = $"data-{ReleasedCommit.Fifth}.tar.gz";
 
+    /// <summary>The archive with entities, their backlog and their receipts, and with the backups of two timelines.</summary>
+    public const string Sixth = $"data-{ReleasedCommit.Sixth}.tar.gz";
+
     public static string Folder => Path.Combine(SourceTree.Root, "tests", "Actors.Cluster.Tests", "Released");
 
     /// <summary>Unpacks an archive and returns its one folder.</summary>

@@ -22,7 +22,10 @@ internal static class ReleasedCommit
     /// <summary>Release 0.3.0, with group level 6. It added <c>AddActors</c>, the import from SQL and backups with increments.</summary>
     public const string Fifth = "535a1a9";
 
-    public const string Latest = Fifth;
+    /// <summary>Release 0.4.0, with level 8 of the journal. It added <c>Entity</c>, topics and the timelines of backups.</summary>
+    public const string Sixth = "da6a42f";
+
+    public const string Latest = Sixth;
 
     private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(20);
     private static readonly string[] Sources = ["src", "config", "Directory.Build.props", "Directory.Packages.props", "README.md"];
@@ -37,6 +40,9 @@ internal static class ReleasedCommit
         var project = commit == Second ? "tests/Actors.Carts" : "docs/samples/Actors.Carts";
         return Path.Combine(await FolderAsync(commit, project, "actors-carts"), "Actors.Carts.dll");
     }
+
+    /// <summary>The output folder of the sample bank of a commit, with all libraries of an application.</summary>
+    public static Task<string> BuildBankAsync(string commit) => FolderAsync(commit, "docs/samples/Actors.Bank", "actors-bank");
 
     /// <summary>The command line of <see cref="CountingProgram"/>, compiled against the assemblies of a commit.</summary>
     public static async Task<IReadOnlyList<string>> BuildCountingAsync(string commit)

@@ -36,6 +36,7 @@ public sealed class ReleasedJournalTests(ITestOutputHelper output) : IDisposable
     [InlineData(ReleasedCommit.Third)]
     [InlineData(ReleasedCommit.Fourth)]
     [InlineData(ReleasedCommit.Fifth)]
+    [InlineData(ReleasedCommit.Sixth)]
     public async Task A_rolling_upgrade_keeps_every_confirmed_event(string release)
     {
         var items = new List<string>();

@@ -99,6 +99,7 @@ public sealed class VirtualTimeTests
         var failure = await FailAsync(Scenarios.CarelessAsync, Once with { Arguments = ["static"] });
 
         Assert.Matches("(?s)^Seed 1 passes, but does not repeat.*the static Actors.SimulatedBank.Careless.Calls:", failure.Message);
+        Assert.Contains("where the test gets the answer to GET /careless/static at ", failure.Message);
     }
 
     [Fact]

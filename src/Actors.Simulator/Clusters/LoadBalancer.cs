@@ -28,7 +28,8 @@ internal sealed class LoadBalancer(IReadOnlyList<SimulatedNode> nodes, SeededRan
             var call = node.CallAsync(services => ServerOf(services).SendAsync(request, aborted.Token));
             var response = await call.WaitAsync(cancellationToken);
             var body = response.IsSuccessStatusCode ? await response.Content.ReadAsByteArrayAsync(cancellationToken) : [];
-            Machine.Current?.Observe(XxHash3.HashToUInt64(body, (long)response.StatusCode));
+            var deed = $"gets the answer to {request.Method} {request.RequestUri?.AbsolutePath}";
+            Machine.Current?.Observe(deed, XxHash3.HashToUInt64(body, (long)response.StatusCode));
             return response;
         }
         catch (NodeDownException e)

@@ -7,8 +7,10 @@ using Microsoft.AspNetCore.DataProtection.Repositories;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Actors.Simulator;
 
@@ -55,8 +57,16 @@ internal sealed class HostSetup(SimulatedCluster cluster, IReadOnlyList<Simulate
                 services.AddSingleton<IServer, MemoryServer>();
             services.PostConfigure<KeyManagementOptions>(keys => keys.XmlRepository = _keys);
             services.AddLogging(logging => logging.ClearProviders().AddProvider(cluster.RunLog.ProviderFor(process)));
+            SilenceHealthChecks(services);
             cluster.ConfigureServices?.Invoke(services);
         });
+
+    // The cluster polls them four times a second. A filter would not do, because Serilog ignores filters.
+    private static void SilenceHealthChecks(IServiceCollection services)
+    {
+        if (services.Last(each => each.ServiceType == typeof(HealthCheckService)).ImplementationType is { } checks)
+            services.AddSingleton(typeof(ILogger<>).MakeGenericType(checks), typeof(NullLogger<>).MakeGenericType(checks));
+    }
 
     private string[] SettingsOf(SimulatedNode node) =>
     [

@@ -24,7 +24,7 @@ internal sealed class MemoryConnection(MemoryNetwork network, Endpoint at, Addre
         {
             if (!_isClosed)
                 Peer.Arrive(new InboundPayload(payload));
-            Machine.Current?.Observe(XxHash3.HashToUInt64(payload.Span));
+            Machine.Current?.Observe("sends a frame", XxHash3.HashToUInt64(payload.Span));
             return !_isClosed;
         }
     }

@@ -25,7 +25,12 @@ internal sealed class ChildProcess : IDisposable
     }
 
     /// <exception cref="NotSupportedException">Virtual time does not work on this machine.</exception>
-    public static async Task<SeedResult> RunAsync(SeedJob job, bool needsNewProcess = false)
+    public static async Task<SeedResult> RunAsync(SeedJob job, bool needsNewProcess = false) =>
+        (await RunInOneAsync([job], needsNewProcess))[0];
+
+    /// <summary>Runs jobs one after the other in the same process. When a job ends that process, the rest have no result.</summary>
+    /// <inheritdoc cref="RunAsync" path="/exception"/>
+    public static async Task<List<SeedResult>> RunInOneAsync(IReadOnlyList<SeedJob> jobs, bool needsNewProcess)
     {
         await Cores.WaitAsync();
         try
@@ -34,14 +39,21 @@ internal sealed class ChildProcess : IDisposable
                 child.Dispose();
             if (child is null || needsNewProcess)
                 child = await StartAsync();
-            if (ChildProgram.AwaitsDebugger)
-                Notice.Show($"Seed {job.Seed} waits until a debugger attaches to the process {child._process.Id}.");
-            var result = await child.AskAsync(job);
-            if (result.EndsProcess)
-                child.Dispose();
-            else
-                Idle.Push(child);
-            return result;
+            List<SeedResult> results = [];
+            foreach (var job in jobs)
+            {
+                if (ChildProgram.AwaitsDebugger)
+                    Notice.Show($"Seed {job.Seed} waits until a debugger attaches to the process {child._process.Id}.");
+                results.Add(await child.AskAsync(job));
+                if (results[^1].EndsProcess)
+                {
+                    child.Dispose();
+                    return results;
+                }
+            }
+
+            Idle.Push(child);
+            return results;
         }
         finally
         {

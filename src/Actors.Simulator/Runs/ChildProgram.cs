@@ -39,7 +39,7 @@ internal static class ChildProgram
         {
             // First calls differ from later ones. That run is a day earlier, so that static clocks have started.
             var job = JsonSerializer.Deserialize<SeedJob>(line)!;
-            var first = job with { Seed = 0, Faults = null, IsInspected = false };
+            var first = job with { Seed = 0, Faults = null, IsInspected = false, IsTraced = false };
             var warmUp = warm.Add(JsonSerializer.Serialize(first)) ? Run(first, TimeSpan.FromDays(1)) : null;
             SpinWait.SpinUntil(() => !AwaitsDebugger || Debugger.IsAttached);
             results.WriteLine(JsonSerializer.Serialize(warmUp is { IsCutShort: true } ? warmUp : Run(job, TimeSpan.FromDays(2))));
@@ -59,10 +59,12 @@ internal static class ChildProgram
         Assembly[] own = [Assembly.Load(job.Application), job.FindTest().Method.Module.Assembly];
         var statics = job.IsInspected ? StaticFields.Read(own) : [];
         StaticFields.ResetAkka(job.Seed);
-        var machine = new Machine(job.Seed, origin);
+        StaticFields.ResetEntityFramework();
+        var databases = SqliteFiles.Create();
+        var machine = new Machine(job.Seed, origin) { Recorder = job.IsTraced ? new StepRecorder() : null };
         var context = new TestContext();
-        SimulatedCluster cluster = null!;
-        machine.Post(context.Owner, new Action(() => context.Post(state => _ = TestAsync(), state: null)));
+        SimulatedCluster? cluster = null;       // a native thread can end the run before its first step
+        machine.Post(context.Owner, new Action(() => context.Post(_ => Begin(), state: null)));
         Guards.Running = (machine, own);
         Finalizers.Pause();
         machine.Fibers.HandOver();
@@ -71,26 +73,33 @@ internal static class ChildProgram
         machine.End($"the seed takes more than {job.Timeout.TotalSeconds} s of real time: raise Timeout, unless the test never ends");
         var hangs = !isInTime && !machine.Fibers.WaitForEnd(StepTimeout);
         var failure = hangs ? $"{machine.Owner.Name} hangs in an endless loop, or waits in native code" : machine.Failure;
-        var result = SeedResult.Of(cluster, job, failure) with
+        var outcome = cluster is null ? new SeedResult(job.Seed, failure) : SeedResult.Of(cluster, job, failure);
+        var result = outcome with
         {
             Hash = machine.Hash,
             Steps = machine.Steps,
             Simulated = machine.Now + machine.Skipped,
             ChangedStatics = job.IsInspected ? [.. StaticFields.Read(own).Except(statics).Select(field => field.Name)] : [],
+            Trace = isInTime ? machine.Recorder?.ToTrace() : null,
             IsCutShort = !isInTime,
             EndsProcess = !isInTime || !machine.Fibers.Unwind(StepTimeout) || Environment.WorkingSet > MostBytes,
         };
+        databases?.Dispose();
+        var nativeFiles = OpenFiles.Writable();
         Finalizers.Resume();
-        return result;
+        return result with { NativeFiles = nativeFiles };
 
-        async Task TestAsync()
+        void Begin()
         {
             StaticFields.RestartAkkaClock();
+            SqliteFiles.ClearPools();
             cluster = new SimulatedCluster(job, context);
             Log = cluster.RunLog;
             new QuietTime(machine, context.Owner, isBusy: () => cluster.Nodes.Any(node => node.HasCalls)).Tick();
-            machine.End(await cluster.RunAsync(job.FindTest()));
+            _ = TestAsync(cluster);
         }
+
+        async Task TestAsync(SimulatedCluster begun) => machine.End(await begun.RunAsync(job.FindTest()));
     }
 
     private sealed class ConsoleLines : TextWriter

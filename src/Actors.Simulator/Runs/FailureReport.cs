@@ -5,6 +5,7 @@ internal static class FailureReport
 {
     private const int ShownLines = 30;
     private const int ShownChars = 240;
+    private const string SharedFile = "which all seeds share: give SQLite a relative path, or replace that service with a fake.";
 
     public static SeedFailedException Of(SeedJob job, SeedResult result, string verdict)
     {
@@ -14,6 +15,7 @@ internal static class FailureReport
         [
             $"Seed {result.Seed} {verdict}.",
             result.Failure!,
+            .. result.NativeFiles is [] ? (string[])[] : [$"Native code can write {string.Join(", ", result.NativeFiles)}, {SharedFile}"],
             "",
             numbers is [] ? "It needs no drawn fault." : $"It has {numbers.Count} of its {result.Faults.Count} drawn faults:",
             .. numbers.Select(number => $"  {number}. {result.Faults[number - 1]}"),

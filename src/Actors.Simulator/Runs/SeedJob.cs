@@ -14,6 +14,9 @@ internal sealed record SeedJob(string Application, string TestClass, string Test
     /// <summary>Asks for the log of a run that passes too, and for the static fields that it changes.</summary>
     public bool IsInspected { get; init; }
 
+    /// <summary>Asks for the <see cref="SeedResult.Trace"/>, which is large.</summary>
+    public bool IsTraced { get; init; }
+
     /// <exception cref="ArgumentException">Another process could not call the test, or the assembly is no program.</exception>
     public static SeedJob Of(Assembly application, Func<SimulatedCluster, Task> test, SimulateOptions options)
     {
@@ -57,6 +60,11 @@ internal sealed record SeedResult(int Seed, string? Failure)
     public IReadOnlyList<string> Log { get; init; } = [];
 
     public IReadOnlyList<string> ChangedStatics { get; init; } = [];
+
+    public StepTrace? Trace { get; init; }
+
+    /// <summary>The files that native code has open for writing, and that outlive the run.</summary>
+    public IReadOnlyList<string> NativeFiles { get; init; } = [];
 
     /// <summary>The run has no end of its own: it took too long, or its process has crashed.</summary>
     public bool IsCutShort { get; init; }

@@ -34,6 +34,17 @@ internal static class StaticFields
         typeof(ThreadLocalRandom).GetField("_seed", Static)?.SetValue(obj: null, new Random(seed).Next(1 << 30));
     }
 
+    /// <summary>EF Core keeps its services in a static cache. Their own caches remember the time of an earlier run.</summary>
+    public static void ResetEntityFramework()
+    {
+        var type = Type.GetType("Microsoft.EntityFrameworkCore.Internal.ServiceProviderCache, Microsoft.EntityFrameworkCore");
+        if (type?.GetProperty("Instance", Static)?.GetValue(obj: null) is not { } cache)
+            return;
+        var fields = type.GetFields(BindingFlags.Instance | BindingFlags.NonPublic);
+        foreach (var providers in fields.Select(field => field.GetValue(cache)).OfType<IDictionary>())
+            providers.Clear();
+    }
+
     /// <summary>Akka's heartbeats carry the time since the first use of its clock. Call this within a run.</summary>
     public static void RestartAkkaClock()
     {

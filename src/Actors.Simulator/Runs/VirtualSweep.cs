@@ -32,9 +32,12 @@ internal sealed class VirtualSweep(SeedJob job)
         if (result.IsCutShort || ChildProgram.AwaitsDebugger)
             return FailureReport.Of(own, result, "fails");
         if (result.Failure is null)
-            return FailureReport.Of(own, result with { Failure = await WhyDifferentAsync(own) }, "passes, but does not repeat");
+            return FailureReport.Of(own, result with { Failure = await SeedDivergence.ExplainAsync(own) }, "passes, but does not repeat");
         if (!result.Repeats(await ChildProcess.RunAsync(own, needsNewProcess: true)))
-            return FailureReport.Of(own, result, $"fails, and does not repeat in a new process. {await WhyDifferentAsync(own)}");
+        {
+            var failure = $"{await SeedDivergence.ExplainAsync(own)}{Environment.NewLine}{result.Failure}";
+            return FailureReport.Of(own, result with { Failure = failure }, "fails, and does not repeat in a new process");
+        }
 
         var all = own.Faults ?? [.. Enumerable.Range(1, result.Faults.Count)];
         var fewest = await Task.Factory.StartNew(
@@ -49,9 +52,4 @@ internal sealed class VirtualSweep(SeedJob job)
             return ReferenceEquals(result, smaller);
         }
     }
-
-    private static async Task<string> WhyDifferentAsync(SeedJob own) =>
-        (await ChildProcess.RunAsync(own with { IsInspected = true })).ChangedStatics is [_, ..] changed
-            ? $"All nodes and seeds share the static {string.Join(", ", changed)}: move that state into a service"
-            : "The run depends on static state or on native code: move that into a service, which the test can replace";
 }

@@ -8,6 +8,10 @@ internal static class Finalizers
     private static readonly SemaphoreSlim Paused = new(0);
     private static readonly SemaphoreSlim Resumed = new(0);
 
+    /// <summary>Known after the first pause. The thread does not always have its name.</summary>
+    [field: ThreadStatic]
+    public static bool IsTheirThread { get; private set; }
+
     /// <summary>Returns when the finalizers' thread waits, and holds no lock.</summary>
     public static void Pause()
     {
@@ -26,6 +30,7 @@ internal static class Finalizers
     {
         ~Blocker()
         {
+            IsTheirThread = true;
             Paused.Release();
             Resumed.Wait();
         }

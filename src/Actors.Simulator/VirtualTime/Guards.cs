@@ -30,10 +30,10 @@ internal static class Guards
         throw new NotSupportedException($"a node in virtual time {deed}");
     }
 
-    /// <summary>Drops the work. That of a finalizer belongs to an object that no run uses any more.</summary>
+    /// <summary>Drops the work or the timer. That of a finalizer belongs to an object that no run uses any more.</summary>
     public static object OnForeignWork()
     {
-        if (Thread.CurrentThread.Name is not ".NET Finalizer")
+        if (!Finalizers.IsTheirThread)
             Running?.Machine.End($"a native thread starts work in {Caller()}: {Fix}");
         return true;
     }
@@ -46,12 +46,6 @@ internal static class Guards
         var caller = methods.Find(method => Running?.Own.Contains(method.Module.Assembly) is true)
             ?? methods.Find(method => !method.Module.Name.StartsWith("System.", StringComparison.Ordinal))
             ?? methods[0];
-
-        // The compiler moves an async method or a lambda into a nested class, and keeps its name in angle brackets.
-        var type = caller.DeclaringType!;
-        var name = caller.Name is "MoveNext" ? type.Name : caller.Name;
-        while (type is { Name: ['<', ..], DeclaringType: { } outer })
-            type = outer;
-        return $"{type.FullName}.{name.TrimStart('<').Split('>')[0]}";
+        return MethodNames.Of(caller);
     }
 }

@@ -22,7 +22,7 @@ internal static class Hooks
         RuntimeHelpers.RunClassConstructor(typeof(Fibers).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(Machine).TypeHandle);
         Set(Hook.Enqueue, (item, _, _) => Machine.Current is { } machine ? machine.Post(machine.Owner, item) : Guards.OnForeignWork());
-        Replace(Hook.SetTimer, (machine, timer, due, period) => machine.SetTimer(timer, TimerTime(due), TimerTime(period)));
+        Set(Hook.SetTimer, SetTimer);
         Replace(Hook.DeleteTimer, (machine, timer, _, _) => machine.DeleteTimer(timer));
 
         Answer(Hook.UtcNow, (machine, _, _) => machine.ReadWallClock());
@@ -88,6 +88,15 @@ internal static class Hooks
             call(machine, first, third);
         return null;
     });
+
+    // A real timer would fire into a later run.
+    private static object SetTimer(object timer, object due, object period)
+    {
+        if (Machine.Current is not { } machine)
+            return Guards.OnForeignWork();
+        machine.SetTimer(timer, TimerTime(due), TimerTime(period));
+        return Handled;
+    }
 
     private static TimeSpan TimerTime(object time) => TimeSpan.FromMilliseconds(time is uint.MaxValue ? 0 : (uint)time);
 

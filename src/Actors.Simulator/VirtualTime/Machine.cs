@@ -51,6 +51,9 @@ internal sealed class Machine
     /// <summary>Of all steps, frames and answers.</summary>
     public ulong Hash { get; private set; } = Fnv.Offset;
 
+    /// <summary>Null unless the run is traced.</summary>
+    public StepRecorder? Recorder { get; init; }
+
     public string? Failure { get; private set; }
 
     public IEnumerable<(Work Work, TimeSpan Left)> Waiting =>
@@ -65,7 +68,13 @@ internal sealed class Machine
         return _origin + Now;
     }
 
-    public void Observe(ulong value) => Hash = Fnv.Scramble(Hash ^ value);
+    /// <summary>Adds a value to the <see cref="Hash"/>.</summary>
+    /// <param name="deed">What the running owner does with that value, such as "sends a frame".</param>
+    public void Observe(string deed, ulong value)
+    {
+        Recorder?.Add(Now + Skipped, Owner, deed, value);
+        AddToHash(value);
+    }
 
     /// <summary>Ends the run after this step. The first call counts, and any thread may make it.</summary>
     public void End(string? failure)
@@ -78,6 +87,7 @@ internal sealed class Machine
     public Work Post(WorkOwner owner, object item, TimeSpan delay = default)
     {
         var work = new Work(owner, item, delay);
+        Recorder?.Add(Now + Skipped, "queues", work);
         if (delay == TimeSpan.Zero)
             _runnable.Add(work);
         else
@@ -137,6 +147,8 @@ internal sealed class Machine
         return null;
     }
 
+    private void AddToHash(ulong value) => Hash = Fnv.Scramble(Hash ^ value);
+
     // QuietTime always has an event.
     private void AdvanceTime()
     {
@@ -157,7 +169,8 @@ internal sealed class Machine
         Entropy.BeginStep(++Steps);
         if (!TypeIds.TryGetValue(type, out var id))
             TypeIds[type] = id = Fnv.Hash(type.Name);
-        Observe(id + Owner.Id + (ulong)Now.Ticks);
+        Recorder?.Add(Now + Skipped, "runs", work);
+        AddToHash(id + Owner.Id + (ulong)Now.Ticks);
         if (work.Period is { Ticks: > 0 } period)
             SetTimer(work.Item, period, period);
         else if (work.Period is not null)

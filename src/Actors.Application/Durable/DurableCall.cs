@@ -29,6 +29,9 @@ internal sealed class DurableCall<TReply>(CallTable table, MessageCheck check, s
 
     protected override string RequestName => plain.GetType().Name;
 
+    /// <summary>True when an earlier attempt may have counted. Only a running entity can tell.</summary>
+    private bool IsInDoubt => Volatile.Read(ref _attempts) > 1;
+
     private string Target => EntityType.NameOf(ClassName, Envelope.EntityId);
 
     protected override object? NextAttempt()
@@ -52,6 +55,9 @@ internal sealed class DurableCall<TReply>(CallTable table, MessageCheck check, s
                 OnOrdinaryActor();
                 break;
             case EntityAnswer { Kind: AnswerKind.Retry } failure:
+                RepeatSoon(failure.Reason);
+                break;
+            case EntityAnswer { IsTransient: true } failure when MayArriveTwice || IsInDoubt:
                 RepeatSoon(failure.Reason);
                 break;
             case Status.Failure { Cause: EntityFailedException { IsTransient: true } stop } when Repeats:

@@ -122,6 +122,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         HasReceipt = 5,
         Fingerprint = 6,
         StoredBy = 7,
+        IsTransient = 8,
     }
 
     public AnswerKind Kind { get; set; }
@@ -140,6 +141,9 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
 
     /// <summary>For a receipt with an alias, the id of the request that has stored it.</summary>
     public RequestId? StoredBy { get; set; }
+
+    /// <summary>True when a <see cref="AnswerKind.Broken"/> entity may start at the next request.</summary>
+    public bool IsTransient { get; set; }
 
     public bool IsDecision => Kind is AnswerKind.Replied or AnswerKind.Refused or AnswerKind.Threw;
 
@@ -161,6 +165,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
                 case Field.HasReceipt: answer.HasReceipt = field.Bool(); break;
                 case Field.Fingerprint: answer.Fingerprint = field.Int64(); break;
                 case Field.StoredBy: answer.StoredBy = RequestId.Decode(field.Bytes()); break;
+                case Field.IsTransient: answer.IsTransient = field.Bool(); break;
             }
         }
 
@@ -179,6 +184,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         fields.Int64((int)Field.Fingerprint, Fingerprint);
         if (StoredBy is { } storedBy)
             fields.Bytes((int)Field.StoredBy, storedBy.Encode());
+        fields.Bool((int)Field.IsTransient, IsTransient);
         return bytes.ToArray();
     }
 
@@ -191,7 +197,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         {
             AnswerKind.Refused => new OperationFailedException(Outcome.Failed, Reason),
             AnswerKind.NotStored => new OperationFailedException(Outcome, text),
-            AnswerKind.Threw or AnswerKind.Broken => new EntityFailedException(text, isTransient: false) { HasChangedNothing = true },
+            AnswerKind.Threw or AnswerKind.Broken => new EntityFailedException(text, IsTransient) { HasChangedNothing = true },
             _ => new EntityFailedException(text, isTransient: true),
         };
     }

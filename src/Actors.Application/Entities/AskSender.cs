@@ -27,6 +27,9 @@ internal sealed class AskSender(IActorRef asker, object request, EntityQueue own
 
     public TimeSpan Arrival => arrival;
 
+    /// <summary>False when the request was still in the mailbox at the actor's stop.</summary>
+    public required bool HasReachedActor { get; init; }
+
     /// <summary>Null after the first reply.</summary>
     public object? OpenRequest => _openRequest;
 
@@ -46,8 +49,10 @@ internal sealed class AskSender(IActorRef asker, object request, EntityQueue own
     /// <summary>Does nothing if the entity has replied.</summary>
     public void Fail(EntityFailure failure)
     {
-        if (Interlocked.Exchange(ref _openRequest, null) is { } unanswered)
-            Target.Tell(failure.ReplyFor(owner.Entity, unanswered), ActorRefs.NoSender);
+        if (Interlocked.Exchange(ref _openRequest, null) is not { } unanswered)
+            return;
+        var reply = HasReachedActor ? failure.ReplyFor(owner.Entity, unanswered) : failure.RefusalFor(owner.Entity, unanswered, Target);
+        Target.Tell(reply, ActorRefs.NoSender);
     }
 
     protected override void TellInternal(object message, IActorRef sender)

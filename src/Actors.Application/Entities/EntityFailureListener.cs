@@ -1,4 +1,5 @@
 using Actors.Hosting;
+using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Akka.Actor;
 using Akka.Actor.Internal;
@@ -59,7 +60,7 @@ internal sealed class EntityFailureListener : MinimalActorRef
         var entity = (failed.Child as ActorRefWithCell)?.Underlying as ActorCell;
         var failures = EntityQueue.Of(entity)?.Failures;
         if (failed.Cause is ActorInitializationException)
-            failures?.OfStart(EntityFailure.OfStart(failed.Cause.GetBaseException()));
+            failures?.OfStart(EntityFailure.OfConstructor(failed.Cause.GetBaseException()));
         else
             failures?.OfMessage(entity?.Sender, EntityFailure.OfHandler(failed.Cause));
     }
@@ -97,7 +98,12 @@ internal sealed class EntityFailureListener : MinimalActorRef
         {
             // The shard has passed a request to an entity that had just stopped.
             var entity = _type.NameOf(Uri.UnescapeDataString(letter.Recipient.Path.Name));
-            letter.Sender.Tell(EntityFailure.Stopped.ReplyFor(entity, letter.Message), ActorRefs.NoSender);
+
+            // Without our queue, a handler gets the sender as it is, and may have passed it on.
+            var reply = MailboxQueues.CanReplace
+                ? EntityFailure.Stopped.RefusalFor(entity, letter.Message, letter.Sender)
+                : EntityFailure.Stopped.ReplyFor(entity, letter.Message);
+            letter.Sender.Tell(reply, ActorRefs.NoSender);
         }
     }
 }

@@ -58,7 +58,7 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
 
             if (envelope.Message is not StopEntity stop)
             {
-                envelope = WithAskSender(envelope);
+                envelope = WithAskSender(envelope, reachesActor: true);
                 Failures.Watch(envelope);
                 return true;
             }
@@ -80,19 +80,19 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
         inner.CleanUp(owner, left);
         List<Envelope> dropped = [];
         while (left.TryDequeue(out var envelope))
-            dropped.Add(WithAskSender(envelope));
+            dropped.Add(WithAskSender(envelope, reachesActor: false));
 
         Actor = null;
         Failures.OfStop([.. dropped.Select(envelope => envelope.Sender).OfType<AskSender>()]);
         dropped.ForEach(envelope => deadletters.Enqueue(owner, envelope));
     }
 
-    private Envelope WithAskSender(Envelope envelope)
+    private Envelope WithAskSender(Envelope envelope, bool reachesActor)
     {
         var isKnown = envelope.Sender is AskSender known && known.Owner == this;
         if (isKnown || !AskSender.IsAsk(envelope.Sender) || envelope.Message is IAutoReceivedMessage)
             return envelope;
-        var ask = new AskSender(envelope.Sender, envelope.Message, this, Now);
+        var ask = new AskSender(envelope.Sender, envelope.Message, this, Now) { HasReachedActor = reachesActor };
         _asks.Add(ask);
         return new Envelope(envelope.Message, ask);
     }

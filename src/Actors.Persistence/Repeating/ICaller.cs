@@ -21,6 +21,6 @@ internal interface ICallBuffer
     bool Holds(long call);
 }
 
-/// <summary>Tells a caller that its request was dropped on the way to an entity.</summary>
+/// <summary>Tells a caller that its request was dropped before it has reached a handler of the entity.</summary>
 /// <param name="IsOverload">True for a full queue. A repetition would make that worse.</param>
 internal sealed record CallRefusal(string Reason, bool IsOverload = false);

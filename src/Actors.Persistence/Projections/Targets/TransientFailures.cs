@@ -16,7 +16,7 @@ internal static class TransientFailures
 
         // These retries have no limit, and the handler's command may have no token.
         OperationFailedException call when call.Outcome.MayRetry(isIdempotent: false) => true,
-        RequestMemoryFullException => true,
+        RequestMemoryFullException or EntityFailedException { IsTransient: true, NotApplied: true } => true,
 
         // The request of a plain Ask may have counted, and its entity may not recognize a repetition.
         AskTimeoutException timeout when timeout.Has(FailureMark.Repeatable) => true,

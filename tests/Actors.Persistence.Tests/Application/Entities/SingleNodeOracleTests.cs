@@ -65,8 +65,37 @@ public sealed class SingleNodeOracleTests(ProbeHosts hosts) : IClassFixture<Prob
         AssertEverywhereAsync(_ => new UnknownRequest(), $"{Failed} UnknownRequest: it has no handler for this type");
 
     [Fact]
-    public Task A_failing_constructor_is_the_same_everywhere() =>
-        AssertEverywhereAsync(_ => new Try("text"), $"{Failed} Try: its start threw FormatException: no such probe", Probe.FailsToStart);
+    public async Task A_failing_constructor_is_transient_and_not_applied_everywhere()
+    {
+        (DiaryApp From, string Id)[] asks =
+        [
+            (hosts.TestNode, hosts.NewId(Probe.FailsToStart)),
+            (hosts.Development, hosts.NewId(Probe.FailsToStart)),
+            (hosts.Node, await hosts.IdOnAsync(hosts.Node, Probe.FailsToStart)),
+            (hosts.Node, await hosts.IdOnAsync(hosts.Client, Probe.FailsToStart)),
+        ];
+
+        foreach (var (from, id) in asks)
+        {
+            var failure = await Assert.ThrowsAsync<EntityFailedException>(() => from.Get<Entities<Probe>>()[id].Ask(new Try("text")));
+            Assert.Equal($"Probe '{id}' could not answer Try: its start threw FormatException: no such probe", failure.Message);
+            Assert.Equal((true, true), (failure.IsTransient, failure.NotApplied));
+        }
+    }
+
+    [Fact]
+    public async Task A_request_that_was_forwarded_to_a_failing_constructor_may_have_counted()
+    {
+        foreach (var member in (DiaryApp[])[hosts.Node, hosts.Client])
+        {
+            var first = hosts.Node.Get<Entities<Probe>>()[await hosts.IdOnAsync(hosts.Node)];
+            var request = new Try("forward: text", await hosts.IdOnAsync(member, Probe.FailsToStart));
+
+            var failure = await Assert.ThrowsAsync<EntityFailedException>(() => first.Ask(request));
+
+            Assert.Equal((true, false), (failure.IsTransient, failure.NotApplied));
+        }
+    }
 
     [Theory]
     [InlineData("null", "Int64: 0")]
@@ -114,14 +143,14 @@ public sealed class SingleNodeOracleTests(ProbeHosts hosts) : IClassFixture<Prob
         }
     }
 
-    private async Task AssertEverywhereAsync<T>(Func<string, IRequest<T>> requestWith, string expected, string prefix = "")
+    private async Task AssertEverywhereAsync<T>(Func<string, IRequest<T>> requestWith, string expected)
     {
         List<string> results = [];
         foreach (var repeats in (bool[])[false, true])
         {
-            var (onNode, onClient) = (await hosts.IdOnAsync(hosts.Node, prefix), await hosts.IdOnAsync(hosts.Client, prefix));
-            await AskAsync(hosts.TestNode, hosts.NewId(prefix), hosts.NewId());
-            await AskAsync(hosts.Development, hosts.NewId(prefix), hosts.NewId());
+            var (onNode, onClient) = (await hosts.IdOnAsync(hosts.Node), await hosts.IdOnAsync(hosts.Client));
+            await AskAsync(hosts.TestNode, hosts.NewId(), hosts.NewId());
+            await AskAsync(hosts.Development, hosts.NewId(), hosts.NewId());
             await AskAsync(hosts.Node, onNode, await hosts.IdOnAsync(hosts.Client));
             await AskAsync(hosts.Node, onClient, await hosts.IdOnAsync(hosts.Node));
 

@@ -8,11 +8,9 @@ using Akka.Cluster;
 namespace Actors.Persistence.Import;
 
 /// <summary>Admits a process whose journal does not exist yet. It cannot answer before the last node has the new program.</summary>
+/// <remarks>Silence admits nobody: a node that has lost its folder looks new, although its journal may have switched.</remarks>
 internal sealed class FirstRollOut(ActorSystem system, SqlImportOptions options, SqlAdmission admission)
 {
-    /// <summary>A node that has lost its folder looks new, until a seed answers. Rounds are counted, so a pause costs none.</summary>
-    private const int RoundsForSeeds = 25;
-
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     private readonly IHostedNode _host = IHostedNode.Of(system);
@@ -20,15 +18,15 @@ internal sealed class FirstRollOut(ActorSystem system, SqlImportOptions options,
 
     public async Task RunAsync(CancellationToken stop)
     {
-        for (var round = 0; admission.IsUnknown; round++)
+        while (admission.IsUnknown)
         {
-            if (await LacksJournalAsync(hasAskedSeeds: round >= RoundsForSeeds).ConfigureAwait(false))
+            if (await LacksJournalAsync().ConfigureAwait(false))
                 admission.AdmitUnlessKnown();
             await Task.Delay(Pause, stop).ConfigureAwait(false);
         }
     }
 
-    private async Task<bool> LacksJournalAsync(bool hasAskedSeeds)
+    private async Task<bool> LacksJournalAsync()
     {
         var root = _host.Node.Root?.Local;
         var isCopyCurrent = root is { IsRegistered: true, Copy.Cluster.IsSettled: true };
@@ -38,8 +36,6 @@ internal sealed class FirstRollOut(ActorSystem system, SqlImportOptions options,
         // The metadata group does not record the bootstrap of a lossy group.
         if (root is { KnowsOfCluster: true })
             return isCopyCurrent && _host.Node.SettingsOf(_group) is { IsLossy: false };
-        if (hasAskedSeeds && root is { MayBootstrapCluster: true })
-            return true;
         return await HasMemberWithoutPackagesAsync().ConfigureAwait(false);
     }
 

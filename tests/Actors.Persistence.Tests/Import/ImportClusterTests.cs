@@ -4,6 +4,7 @@ using System.Text.Json;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Import;
 using Akka.Actor;
+using Akka.Cluster;
 using Akka.Hosting;
 using Akka.Persistence;
 using Akka.Persistence.Sql;
@@ -69,12 +70,35 @@ public sealed class ImportClusterTests : IAsyncLifetime
         Assert.All(["failing", "diverged"], name => Assert.Contains($"\nactors_import_{name}{{", metrics));
     }
 
+    [Fact, Gate]
+    public async Task The_first_node_of_a_roll_out_uses_SQL_beside_a_member_with_the_old_program()
+    {
+        var old = ActorSystem.Create("shop", $$"""
+            akka { loglevel = OFF, actor.provider = cluster, remote.dot-netty.tcp { hostname = 127.0.0.1, port = {{_ports[1].Remote}} } }
+            """);
+        try
+        {
+            await Cluster.Get(old).JoinAsync(Cluster.Get(old).SelfAddress);
+            await StartAsync(0, switches: false, $"akka.cluster.seed-nodes = [\"{Cluster.Get(old).SelfAddress}\"]");
+
+            await SqlOf(0).WriteAsync([new Persistent("event", 1, "cart")], after: 0);
+
+            Assert.Single((await SqlOf(0).ReplayAsync("cart", 1, 1, 1)).Events);
+            await StopAsync(0);
+        }
+        finally
+        {
+            await old.Terminate();
+        }
+    }
+
     [LongFact]
-    public async Task The_actors_use_SQL_before_the_journal_exists_and_after_it_has_lost_its_quorum()
+    public async Task The_actors_wait_until_the_journal_exists_and_use_SQL_after_it_has_lost_its_quorum()
     {
         await StartAsync(0, switches: false);
-        await SqlOf(0).WriteAsync([new Persistent("alone", 1, "cart")], after: 0);
+        var first = SqlOf(0).WriteAsync([new Persistent("alone", 1, "cart")], after: 0);
         await Task.WhenAll(Enumerable.Range(1, 3).Select(node => StartAsync(node, switches: false)));
+        await first;
         await SqlOf(ClientNode).WriteAsync([new Persistent("together", 2, "cart")], after: 1);
         await Eventually.TrueAsync("the events are copied", () => ReportOf(0).Events == 2);
 
@@ -112,13 +136,34 @@ public sealed class ImportClusterTests : IAsyncLifetime
         await Task.WhenAll(recoveries);
     }
 
+    [LongFact]
+    public async Task An_initial_node_without_its_folder_and_its_peers_writes_nothing_to_SQL_after_the_switch()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(node => StartAsync(node, switches: false)));
+        await SqlOf(0).WriteAsync([new Persistent("event", 1, "cart")], after: 0);
+        await Task.WhenAll(Running.ToList().Select(StopAsync));
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(node => StartAsync(node, switches: true)));
+        await Eventually.TrueAsync("the journal has switched", () => ReportOf(0).State == ImportStates.Switched);
+        await Task.WhenAll(Running.ToList().Select(StopAsync));
+
+        Directory.Delete(Path.Combine(_folder, "n1"), recursive: true);
+        await StartAsync(0, switches: false);
+        var write = SqlOf(0).WriteAsync([new Persistent("lost", 2, "cart")], after: 1);
+        await Assert.ThrowsAsync<TimeoutException>(() => write.WaitAsync(TimeSpan.FromSeconds(10)));
+        Assert.Equal(ImportStates.Waiting, ReportOf(0).State);
+
+        await Task.WhenAll(StartAsync(1, switches: true), StartAsync(2, switches: true));
+        await Eventually.TrueAsync("the node is refused", () => ReportOf(0).State == ImportStates.Refused);
+        Assert.False(write.IsCompletedSuccessfully);
+    }
+
     private ActorSystem SystemOf(int node) => _hosts[node]!.Services.GetRequiredService<ActorSystem>();
 
     private ImportReport ReportOf(int node) => SqlImports.Of(SystemOf(node)).Report().Imports.Single();
 
     private PluginClient SqlOf(int node) => new(SystemOf(node), SqlPlugins.Stock, CancellationToken.None);
 
-    private async Task StartAsync(int node, bool switches)
+    private async Task StartAsync(int node, bool switches, string hocon = "")
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration.AddInMemoryCollection([new("Actors:Cluster", "shop")]);
@@ -139,7 +184,7 @@ public sealed class ImportClusterTests : IAsyncLifetime
         var options = new SqlImportOptions { Switch = switches, RowsPerSecond = 40 };
         builder.Services.AddReplication(builder.Configuration, actors => actors.ImportFromSql(Database.Source, options));
         builder.Services.AddAkka("shop", akka => akka
-            .AddHocon($"akka.loglevel = OFF\n{Database.Hocon()}", HoconAddMode.Prepend)
+            .AddHocon($"akka.loglevel = OFF\n{Database.Hocon()}\n{hocon}", HoconAddMode.Prepend)
             .AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append));
         await (_hosts[node] = builder.Build()).StartAsync();
     }

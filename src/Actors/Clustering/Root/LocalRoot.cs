@@ -82,8 +82,6 @@ internal sealed class LocalRoot : IRoot
     /// <summary>True when this node has the id of its cluster, or has heard a node that has it.</summary>
     public bool KnowsOfCluster => Identity is not null || Refusal is not null || Volatile.Read(ref _hasAgreed);
 
-    public bool MayBootstrapCluster => _settings.Id is null && _settings.InitialNodes.Contains(Card.Name);
-
     public bool BeginsGroups => Identity is not null || (_settings.IsOpen && !IsReleased);
 
     /// <summary>Takes a later copy. Returns true when <see cref="Nodes"/> has changed.</summary>

@@ -26,7 +26,7 @@ public sealed class BadRequestTests(BadRequestTests.SharedCluster shared, ITestO
         var again = await Cluster.Nodes[1].Http.IncrAsync("tokens", 5, ("Idempotency-Key", "t-1"));
         Assert.Equal((200, "5"), (again.Status, again.Body));
         var other = await Cluster.Nodes[2].Http.IncrAsync("tokens", 6, ("Idempotency-Key", "t-1"));
-        Assert.Equal((422, "token-reused", "not-applied"), (other.Status, other.Code, other.Member("write")));
+        Assert.Equal((422, "token-reused", "unknown"), (other.Status, other.Code, other.Member("write")));
         Assert.Equal("5", (await Node.GetAsync("tokens")).Body);
     });
 

@@ -32,6 +32,7 @@ internal sealed record EntityRequest : EntityMessage
         TraceParent = 4,
         Caller = 5,
         Alias = 6,
+        CanonicalFingerprint = 7,
     }
 
     public RequestId Id { get; set; }
@@ -41,6 +42,9 @@ internal sealed record EntityRequest : EntityMessage
 
     /// <summary>See <see cref="MessageCodec"/>.</summary>
     public ReadOnlyMemory<byte> Payload { get; set; }
+
+    /// <summary>With a token of the caller, <see cref="RequestFingerprint.Canonical"/>. Only the caller knows all its members.</summary>
+    public long? CanonicalFingerprint { get; set; }
 
     /// <summary>True for a repetition, and with a token of the caller. Even a read or a refusal is stored then.</summary>
     public bool NeedsReceipt { get; set; }
@@ -65,6 +69,7 @@ internal sealed record EntityRequest : EntityMessage
                 case Field.NeedsReceipt: request.NeedsReceipt = field.Bool(); break;
                 case Field.TraceParent: request.TraceParent = field.Text(); break;
                 case Field.Alias: request.Alias = RequestId.Decode(field.Bytes()); break;
+                case Field.CanonicalFingerprint: request.CanonicalFingerprint = field.Int64(); break;
                 case Field.Caller: (request.Callers ??= []).Add(field.Text()); break;
             }
         }
@@ -83,6 +88,8 @@ internal sealed record EntityRequest : EntityMessage
             fields.Text((int)Field.TraceParent, TraceParent);
         if (Alias is { } alias)
             fields.Bytes((int)Field.Alias, alias.Encode());
+        if (CanonicalFingerprint is { } canonical)
+            fields.Int64((int)Field.CanonicalFingerprint, canonical);
         foreach (var caller in CollectionsMarshal.AsSpan(Callers))
             fields.Text((int)Field.Caller, caller);
         return bytes.ToArray();
@@ -113,6 +120,9 @@ internal enum AnswerKind
 /// <summary>The answer to an <see cref="EntityRequest"/>. A receipt has the same form.</summary>
 internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
 {
+    /// <summary>The other request may be this one, as another release has sent it. So a new token could count it twice.</summary>
+    public const string TokenReuse = "the token was used for another request, which may have counted: check the entity's state";
+
     private enum Field
     {
         Kind = 1,
@@ -123,6 +133,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         Fingerprint = 6,
         StoredBy = 7,
         IsTransient = 8,
+        CanonicalFingerprint = 9,
     }
 
     public AnswerKind Kind { get; set; }
@@ -136,8 +147,11 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
 
     public bool HasReceipt { get; set; }
 
-    /// <summary>With a token, a hash of the request.</summary>
+    /// <summary>With a token, <see cref="RequestFingerprint.OfPayload"/>.</summary>
     public long Fingerprint { get; set; }
+
+    /// <summary>With a token of the caller, <see cref="RequestFingerprint.Canonical"/>. Null below level 9 of the journal.</summary>
+    public long? CanonicalFingerprint { get; set; }
 
     /// <summary>For a receipt with an alias, the id of the request that has stored it.</summary>
     public RequestId? StoredBy { get; set; }
@@ -165,6 +179,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
                 case Field.HasReceipt: answer.HasReceipt = field.Bool(); break;
                 case Field.Fingerprint: answer.Fingerprint = field.Int64(); break;
                 case Field.StoredBy: answer.StoredBy = RequestId.Decode(field.Bytes()); break;
+                case Field.CanonicalFingerprint: answer.CanonicalFingerprint = field.Int64(); break;
                 case Field.IsTransient: answer.IsTransient = field.Bool(); break;
             }
         }
@@ -184,7 +199,10 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         fields.Int64((int)Field.Fingerprint, Fingerprint);
         if (StoredBy is { } storedBy)
             fields.Bytes((int)Field.StoredBy, storedBy.Encode());
-        fields.Bool((int)Field.IsTransient, IsTransient);
+        if (IsTransient)
+            fields.Bool((int)Field.IsTransient, IsTransient);
+        if (CanonicalFingerprint is { } canonical)
+            fields.Int64((int)Field.CanonicalFingerprint, canonical);
         return bytes.ToArray();
     }
 
@@ -192,7 +210,8 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
     /// <param name="entity">Such as <c>Cart 'ann'</c>.</param>
     public Exception FailureOf(string entity, object request)
     {
-        var text = $"{entity} could not answer {request.GetType().Name}: {Reason}";
+        var reason = Outcome is Outcome.TokenReused ? TokenReuse : Reason;      // a node of 0.4.0 advises a new token
+        var text = $"{entity} could not answer {request.GetType().Name}: {reason}";
         return Kind switch
         {
             AnswerKind.Refused => new OperationFailedException(Outcome.Failed, Reason),

@@ -45,6 +45,9 @@ internal sealed class MessageCodec(ExtendedActorSystem system) : IValueCodec
         return CallPayloads.Deserialize(system, serializer, manifest, reader.Raw(reader.Remaining).ToArray());
     }
 
+    /// <inheritdoc cref="RequestFingerprint.Canonical"/>
+    public long? CanonicalFingerprintOf(object request) => RequestFingerprint.Canonical(request, system);
+
     byte[] IValueCodec.Encode<T>(T value) => Write(value).ToArray();
 
     T IValueCodec.Decode<T>(ReadOnlySpan<byte> bytes) => (T)Read(bytes.ToArray())!;

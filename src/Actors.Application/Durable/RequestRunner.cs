@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.IO.Hashing;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
@@ -45,18 +44,26 @@ internal sealed class RequestRunner(StoredEntity entity)
     private static StoredTrace TraceOf(string? traceParent) =>
         ActivityContext.TryParse(traceParent, traceState: null, isRemote: true, out var span) ? new StoredTrace(span) : default;
 
-    private static long FingerprintOf(EntityRequest call) => call.Id.IsToken ? (long)XxHash3.HashToUInt64(call.Payload.Span) : 0;
-
     /// <summary>Null when the request has not run before.</summary>
-    private static EntityAnswer? FirstAnswer(EntityRequest call, ReceiptLookup lookup)
+    private static EntityAnswer? FirstAnswer(EntityRequest call, long? canonical, ReceiptLookup lookup)
     {
         const string TooOld = "the call is older than its receipt would be, so it may have counted: check the caller's clock";
         if (lookup.Answer.IsEmpty)
             return lookup.MayBeForgotten ? EntityAnswer.Of(Outcome.Unknown, TooOld) : null;
         var first = EntityAnswer.Decode(lookup.Answer);
-        return first.Fingerprint == FingerprintOf(call)
-            ? first
-            : EntityAnswer.Of(Outcome.TokenReused, "the token was used for another request: take a new one");
+        var hasSameBytes = first.Fingerprint == RequestFingerprint.OfPayload(call);
+        var hasSameValues = canonical is not null && first.CanonicalFingerprint == canonical;
+        return hasSameBytes || hasSameValues ? first : EntityAnswer.Of(Outcome.TokenReused, EntityAnswer.TokenReuse);
+    }
+
+    /// <summary>Null without a token of the caller, and below the level. A caller of 0.4.0 sends none, so this node makes it.</summary>
+    private async ValueTask<long?> CanonicalFingerprintAsync(object request, EntityRequest? call)
+    {
+        if (call is not { Id.IsToken: true, NeedsReceipt: true, Alias: null })
+            return null;
+        if (!await entity.Journal.HasLevelAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
+            return null;
+        return call.CanonicalFingerprint ?? entity.Host.Messages.CanonicalFingerprintOf(request);
     }
 
     private bool MayHaveReceipt(EntityRequest call) => call.NeedsReceipt || call.Id.IsToken || call.Id.Time <= entity.Head.RepeatedUpTo;
@@ -65,12 +72,13 @@ internal sealed class RequestRunner(StoredEntity entity)
     {
         if (!entity.IsLoaded)
             await entity.LoadAsync().ConfigureAwait(false);
+        var canonical = await CanonicalFingerprintAsync(request, call).ConfigureAwait(false);
         if (call is not null && MayHaveReceipt(call))
         {
             var lookup = await entity.Journal.FindReceiptAsync(entity.Address.PersistenceId, call.Id).ConfigureAwait(false);
             if (!entity.Confirm(lookup.Version))
                 return null;
-            if (FirstAnswer(call, lookup) is { } first)
+            if (FirstAnswer(call, canonical, lookup) is { } first)
                 return first;
         }
 
@@ -92,6 +100,7 @@ internal sealed class RequestRunner(StoredEntity entity)
         if (!decision.Changes.HasChanges && !needsReceipt)
             return decision.Answer;
         decision.Changes.Commit.Trace = meter.Next;
+        decision.Answer.CanonicalFingerprint = canonical;
         if (storesAlias)
         {
             decision.Changes.Commit.Alias = call!.Alias;
@@ -106,7 +115,7 @@ internal sealed class RequestRunner(StoredEntity entity)
         if (call is not null)
         {
             answer.HasReceipt = true;
-            answer.Fingerprint = FingerprintOf(call);
+            answer.Fingerprint = RequestFingerprint.OfPayload(call);
             changes.Commit.Request = call.Id;
             changes.Commit.Answer = answer.Encode();
         }

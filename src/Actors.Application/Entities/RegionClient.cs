@@ -165,6 +165,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
             first.Id = RequestId.OfToken(Encoding.UTF8.GetBytes(mode.Token));
             first.Alias = null;
             first.NeedsReceipt = true;
+            first.CanonicalFingerprint = Codec.CanonicalFingerprintOf(request);
         }
 
         var call = new DurableCall<TReply>(Calls, _check, _entity, Codec, request)

@@ -75,7 +75,7 @@ internal sealed record Problem(int Status, string Code, string Detail)
         Outcome.Unknown => new Problem(504, "no-answer", error) { Write = WriteFate.Unknown },
         // A retry gets a new session, so the client need not wait.
         Outcome.Expired => new Problem(503, "session-expired", error) { RetryAfter = 0 },
-        Outcome.TokenReused => new Problem(422, "token-reused", error) { Parameter = "Idempotency-Key" },
+        Outcome.TokenReused => new Problem(422, "token-reused", error) { Parameter = "Idempotency-Key", Write = WriteFate.Unknown },
         Outcome.TooLarge => TooLarge(error),
         _ => throw new ArgumentOutOfRangeException(nameof(outcome), outcome, "is not an error"),
     };

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Runtime.Serialization;
+using System.Text;
 using Actors.Replication;
 using Actors.Typed;
 using Actors.Typed.RoundTrips;
@@ -29,10 +30,11 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
         {
             var writing = NamedJson.Create(ofCall.Key, this);
             var reading = NamedJson.Create(ofCall.Key, this, system);
+            var canonical = new CanonicalJson(writing);
             foreach (var declaration in ofCall)
             {
                 var type = typeof(NamedType<>).MakeGenericType(declaration.Type);
-                byType[declaration.Type] = (NamedType)Activator.CreateInstance(type, declaration, writing, reading)!;
+                byType[declaration.Type] = (NamedType)Activator.CreateInstance(type, declaration, writing, reading, canonical)!;
             }
         }
 
@@ -68,6 +70,19 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
         var refused = Array.FindAll(findings, type.Refuses);
         _log.Warn(system, findings.Except(refused));
         return refused.Length == 0 ? (type.Name, json) : throw new RefusedValueException(refused);
+    }
+
+    /// <summary>The declared name and the <see cref="CanonicalJson"/>. Null without a name, or when JSON would lose data.</summary>
+    public byte[]? CanonicalFormOf(object value)
+    {
+        if (!_byType.TryGetValue(value.GetType(), out var type))
+            return null;
+
+        // With ReadOnly, another serializer writes the value, so nothing has checked its JSON.
+        var isChecked = system.Serialization.FindSerializerFor(value) == this;
+        if (!isChecked && !type.IsLossless(value))
+            return null;
+        return [.. Encoding.UTF8.GetBytes(type.Name), 0, .. type.EncodeCanonical(value)];
     }
 
     /// <inheritdoc cref="ValueTrial.Try"/>
@@ -123,12 +138,28 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
 
         public bool Refuses(Finding finding) => declaration.Options.Refuses(finding);
 
+        public bool IsLossless(object value)
+        {
+            try
+            {
+                Encode(value, out var findings);
+                return findings is [];
+            }
+            catch (RefusedValueException)
+            {
+                return false;
+            }
+        }
+
         public abstract byte[] Encode(object value, out Finding[] findings);
+
+        public abstract byte[] EncodeCanonical(object value);
 
         public abstract object? Decode(byte[] bytes);
     }
 
-    private sealed class NamedType<T>(Declaration declaration, LosslessJson writing, LosslessJson reading) : NamedType(declaration)
+    private sealed class NamedType<T>(Declaration declaration, LosslessJson writing, LosslessJson reading, CanonicalJson canonical)
+        : NamedType(declaration)
     {
         public override byte[] Encode(object value, out Finding[] findings)
         {
@@ -148,6 +179,8 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
                 throw new RefusedValueException([FailingPart.OfWrite(value, writing.Shapes.Of(typeof(T)), e)]);
             }
         }
+
+        public override byte[] EncodeCanonical(object value) => canonical.Encode((T)value);
 
         public override object? Decode(byte[] bytes) => reading.Decode<T>(bytes);
     }

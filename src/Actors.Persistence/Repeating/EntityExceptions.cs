@@ -16,7 +16,7 @@ public sealed class EntityFailedException : Exception
     private EntityFailedException(SerializationInfo info, StreamingContext context) : base(info, context) =>
         IsTransient = info.GetInt32(nameof(IsTransient)) != 0;
 
-    /// <summary>True when the journal has failed, or the entity has stopped or its constructor has thrown. False for other faults.</summary>
+    /// <summary>True when the journal has failed, the entity has stopped, or its constructor has thrown.</summary>
     public bool IsTransient { get; }
 
     /// <summary>True when the request has not changed its entity, and never will. It is safe to send it again.</summary>

@@ -47,7 +47,8 @@ public enum Outcome : byte
     /// <summary>Not applied: the session has expired. A new request gets a new session.</summary>
     Expired = 5,
 
-    /// <summary>Not applied: the idempotency token was used before with another command.</summary>
+    /// <summary>The idempotency token was used before with another command.</summary>
+    /// <remarks>That may have been this command in the form of another release. So it may have been applied, and is not again.</remarks>
     TokenReused = 6,
 
     /// <summary>Not applied: the command, query, token or answer is over its limit of bytes.</summary>

@@ -21,7 +21,8 @@ internal static class RetryRules
     public static bool IsPermanentFailure(this Outcome outcome) => outcome is Outcome.Failed or Outcome.TokenReused or Outcome.TooLarge;
 
     /// <summary>True when the request is known to have changed nothing.</summary>
-    public static bool IsNotApplied(this Outcome outcome) => outcome is not (Outcome.Ok or Outcome.Unknown);
+    /// <remarks>The first use of a reused token may have been the same request, in the form of another release.</remarks>
+    public static bool IsNotApplied(this Outcome outcome) => outcome is not (Outcome.Ok or Outcome.Unknown or Outcome.TokenReused);
 
     /// <summary>True when the state machine has accepted or refused the request.</summary>
     /// <remarks>Work that must never be dropped is repeated until then, even after another permanent failure.</remarks>

@@ -100,6 +100,10 @@ internal sealed class LosslessJson(JsonSerializerOptions options, int level, IRe
         }
     }
 
+    /// <summary>New options that write as this codec does, but with a change to the contract of each type.</summary>
+    public JsonSerializerOptions OptionsWith(Action<JsonTypeInfo> modifier) =>
+        new(options) { TypeInfoResolver = (options.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(modifier) };
+
     /// <summary>True when <paramref name="read"/> has taken nothing from the members of its message.</summary>
     public bool IsUnrelated<T>(ReadOnlySpan<byte> message, T read) =>
         level >= GroupLevel.WholeValues && read is not null && UnrelatedMessages.IsUnrelated(message, typeof(T), read.GetType(), _writing);

@@ -20,7 +20,10 @@ public class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueCodec? c
     /// <exception cref="OperationFailedException">There is no reply. The message and <see cref="OperationFailedException.NotApplied"/> say whether the command was applied.</exception>
     public async Task<TReply> SubmitAsync(TCommand command, string? token = null, TimeSpan? timeout = null)
     {
-        var reply = await group.SubmitAsync(Encode(command), Encoding.UTF8.GetBytes(token ?? ""), timeout).ConfigureAwait(false);
+        var tokenBytes = Encoding.UTF8.GetBytes(token ?? "");
+        var reply = await group.SubmitAsync(Encode(command), tokenBytes, timeout).ConfigureAwait(false);
+        if (reply.Outcome is Outcome.TokenReused)
+            reply = await FindFirstReplyAsync(command, tokenBytes, timeout).ConfigureAwait(false) ?? reply;
         return Decode<TReply>(reply, reply.NotApplied ? "the command was not applied"
             : reply.Outcome is Outcome.Ok ? "the command was applied" : "the command may have been applied");
     }
@@ -59,6 +62,22 @@ public class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueCodec? c
 
     /// <summary>Shows the stored collections, messages and timers, as an operator sees them.</summary>
     public StateInspector Inspect() => new(group);
+
+    /// <summary>Null unless an earlier release may have sent the same command with this token.</summary>
+    private async Task<GroupReply?> FindFirstReplyAsync(TCommand command, byte[] token, TimeSpan? timeout)
+    {
+        foreach (var form in EarlierForms.Of(command, _codec))
+        {
+            byte[] request = [(byte)TypedRequest.Command, .. form];
+            var reply = await group.SubmitAsync(request, token, timeout).ConfigureAwait(false);
+
+            // The token is known, so an attempt that does not get through must not say "not applied".
+            if (reply.Outcome is not Outcome.TokenReused)
+                return reply with { Outcome = reply.Outcome.After(Outcome.Unknown) };
+        }
+
+        return null;
+    }
 
     private byte[] Encode(TCommand command) =>
         Encode(command, (value, with) => [(byte)TypedRequest.Command, .. with.Encode(value)], "the command was not applied");

@@ -187,7 +187,7 @@ public sealed class CliTests : CommandTest
     [InlineData(Outcome.Unavailable, 3, "the reason (not applied)\n")]
     [InlineData(Outcome.Overloaded, 3, "the reason (not applied)\n")]
     [InlineData(Outcome.Unknown, 3, "the reason (unknown whether it was applied)\n")]
-    [InlineData(Outcome.TokenReused, 2, "the reason\n")]
+    [InlineData(Outcome.TokenReused, 2, "the reason (unknown whether it was applied)\n")]
     [InlineData(Outcome.TooLarge, 2, "the reason\n")]
     [InlineData(Outcome.Failed, 1, "the reason\n")]
     public async Task A_failed_write_says_whether_it_was_applied(Outcome outcome, int exitCode, string error)

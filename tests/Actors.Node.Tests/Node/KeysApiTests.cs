@@ -171,7 +171,8 @@ public sealed class KeysApiTests : IAsyncLifetime
         var first = await _node.SendAsync(HttpMethod.Post, Keys + "n?op=incr", (string?)null, ("Idempotency-Key", "t1"));
         var again = await _node.SendAsync(HttpMethod.Post, Keys + "n?op=incr", (string?)null, ("Idempotency-Key", "t1"));
         Assert.Equal(("1", "1"), (await first.TextAsync(), await again.TextAsync()));
-        var problem = await (await _node.SendAsync(HttpMethod.Put, Keys + "n", "x", ("Idempotency-Key", "t1"))).ProblemAsync(422, "token-reused", "not-applied");
+        var reuse = await _node.SendAsync(HttpMethod.Put, Keys + "n", "x", ("Idempotency-Key", "t1"));
+        var problem = await reuse.ProblemAsync(422, "token-reused", "unknown");
         Assert.Equal("Idempotency-Key", problem.GetProperty("parameter").GetString());
     }
 
@@ -278,7 +279,7 @@ public sealed class KeysApiTests : IAsyncLifetime
     [InlineData(Outcome.Unavailable, 503, "unavailable", "1", "not-applied")]
     [InlineData(Outcome.Unknown, 504, "no-answer", null, "unknown")]
     [InlineData(Outcome.Expired, 503, "session-expired", "0", "not-applied")]
-    [InlineData(Outcome.TokenReused, 422, "token-reused", null, "not-applied")]
+    [InlineData(Outcome.TokenReused, 422, "token-reused", null, "unknown")]
     [InlineData(Outcome.TooLarge, 413, "too-large", null, "not-applied")]
     public async Task Every_outcome_has_its_status_and_says_whether_the_write_was_applied(Outcome outcome, int status, string code, string? retryAfter, string write)
     {

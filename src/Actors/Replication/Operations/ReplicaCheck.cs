@@ -67,5 +67,5 @@ public sealed class OperationFailedException : Exception
     internal bool IsMisuse { get; init; }
 
     internal static OperationFailedException OfRequest(Outcome outcome, string reason) =>
-        new(outcome, $"the request {(outcome is Outcome.Unknown ? "may have been applied" : "failed")} ({outcome}): {reason}");
+        new(outcome, $"the request {(outcome.IsNotApplied() ? "failed" : "may have been applied")} ({outcome}): {reason}");
 }

@@ -28,6 +28,7 @@ public sealed class FailureStatusTests
         ($"/group/{Outcome.Unknown}", "503 unknown"),
         ($"/group/{Outcome.Unavailable}", "503 not-applied, Retry-After"),
         ($"/group/{Outcome.Failed}", "422 not-applied"),
+        ($"/group/{Outcome.TokenReused}", "422 unknown"),
     ];
 
     [Theory]

@@ -1,5 +1,6 @@
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
+using Actors.Replication.Operations;
 
 namespace Actors.Durable;
 
@@ -24,8 +25,8 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
         _state.RequireInitialUnchanged();
         var recovery = new EntityRecovery(host, _state, journal, persistenceId, start)
         {
-            Entity = _isFresh ? Entity : factory.Renew().Entity,
-            Renew = () => factory.Renew().Entity,
+            Entity = _isFresh ? Entity : Renew(),
+            Renew = Renew,
             Replays = _replays,
         };
         _isFresh = false;
@@ -81,6 +82,18 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
         if (hosted.Class.State.IsImmutable(_committedState))
             return true;
         return isRefusal && !turn.HasApplied && _mutations?.MayHaveChanged(_committedState) is not true;
+    }
+
+    private DurableEntity Renew()
+    {
+        try
+        {
+            return factory.Renew().Entity;
+        }
+        catch (Exception e) when (e is not (OperationFailedException or OutOfMemoryException))
+        {
+            throw new ConstructorFailedException(e);
+        }
     }
 
     // A service of the constructor may be away. That says nothing about the state.

@@ -35,6 +35,7 @@ internal sealed class RequestRunner(StoredEntity entity)
         {
             entity.Host.Log.Error(e, "{0} cannot run a request", entity.Name);
             answer = EntityAnswer.Of(AnswerKind.Broken, PortableReplies.MessageOf(e));
+            answer.IsTransient = e is ConstructorFailedException;
         }
 
         meter?.End(answer?.Kind ?? AnswerKind.Retry);

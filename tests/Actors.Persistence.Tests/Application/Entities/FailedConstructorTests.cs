@@ -1,4 +1,5 @@
 using Actors.Persistence.Projections;
+using Actors.Persistence.Tests.Application.Durable;
 using Actors.TestKit;
 using Akka.Actor;
 using Akka.Persistence.Query;
@@ -47,6 +48,20 @@ public sealed class FailedConstructorTests
 
         Assert.Equal("Stored 'away' could not answer Where: its start threw IOException: a service is away", failure.Message);
         Assert.Equal((true, true, 0), (failure.IsTransient, failure.NotApplied, _outage.Steps));
+        Assert.Equal(Away, await entity.Ask(new Where()));
+    }
+
+    [Fact]
+    public async Task A_constructor_that_throws_before_a_second_replay_is_transient_too()
+    {
+        await using var app = await StartAsync(new Step(nameof(Stored), Repeats: false));
+        var entity = app.Get<Entities<Stored>>()[Away];
+        await Assert.ThrowsAsync<EntityFailedException>(() => entity.Ask(new Try("throw")));
+        _outage.FailuresLeft = 1;
+
+        var failure = await Assert.ThrowsAsync<EntityFailedException>(() => entity.Ask(new Where()));
+
+        Assert.Equal((true, true), (failure.IsTransient, failure.NotApplied));
         Assert.Equal(Away, await entity.Ask(new Where()));
     }
 
@@ -121,7 +136,7 @@ public sealed class FailedConstructorTests
         private static void Throw(Try request) => throw new SeatTakenException();
     }
 
-    private sealed class Stored : Entity<long>, IHandles<Where, string>
+    private sealed class Stored : Entity<Notes>, IHandles<Where, string>, IHandles<Try, object?>
     {
         private readonly Outage _outage;
 
@@ -131,9 +146,13 @@ public sealed class FailedConstructorTests
             _outage = outage;
         }
 
+        protected override Notes Initial => new([]);
+
         public string Handle(Where request) => _outage.Run(Id);
 
-        protected override long Apply(long state, object change) => state;
+        public object? Handle(Try request) => throw new SeatTakenException();
+
+        protected override Notes Apply(Notes state, object change) => state;
     }
 
     private sealed class Saga(Entities<Ordinary> ordinary, Entities<Stored> stored, Step step) : AtLeastOnceProjection

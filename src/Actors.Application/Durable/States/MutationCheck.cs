@@ -5,7 +5,7 @@ namespace Actors.Durable;
 /// <summary>In tests and in development, finds a handler that changes a mutable state itself. A restart would lose that change.</summary>
 internal sealed class MutationCheck(StateType type, StateJson json)
 {
-    /// <summary>Each check writes the whole state, so the checks end when it is larger. The <see cref="ReplayCheck"/> goes on.</summary>
+    /// <summary>Each check writes the whole state, so the checks end when it is larger. <see cref="ReplayCheck"/> continues.</summary>
     private const int MaxBytes = 8 << 10;
 
     private byte[]? _last = [];

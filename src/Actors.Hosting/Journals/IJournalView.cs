@@ -66,7 +66,7 @@ internal sealed record RecordPage(IReadOnlyList<JournalRecord> Records, long? Ne
 /// <param name="Payload">Null when it has more than <see cref="JournalLimits.MaxListedPayloadBytes"/>.</param>
 internal sealed record JournalRecord(long Number, long Size, ReadOnlyMemory<byte>? Payload)
 {
-    /// <summary>The time that its writer gave it, in UTC. Null when the record is damaged.</summary>
+    /// <summary>The time that its writer gave it, in UTC. Null for an automatic snapshot, and when the record is damaged.</summary>
     public DateTime? Time { get; init; }
 
     /// <summary>The identifier of its serializer. Null when the record is damaged: the payload then has all its bytes.</summary>

@@ -12,12 +12,14 @@ internal sealed partial class JournalClient
     private const int MaxOperatorLength = 200;
 
     /// <summary>Reads a page of the persistence ids with a prefix, in the order of their bytes.</summary>
-    public async Task<IdPage> ListIdsAsync(string prefix, string after, int limit, bool onlyWithSkipped)
+    /// <param name="withAutomatic">True counts the automatic snapshots of entities too. A leader of 0.4.0 leaves them out.</param>
+    public async Task<IdPage> ListIdsAsync(string prefix, string after, int limit, bool onlyWithSkipped, bool withAutomatic = false)
     {
         var query = Begin(JournalRequest.ListIds, prefix);
         query.Text(after);
         query.Int32(limit);
         query.Bool(onlyWithSkipped);
+        query.Bool(withAutomatic);
         var page = new ByteReader(await ListAsync(query).ConfigureAwait(false));
         var (hasMore, ids) = (page.Bool(), new List<JournalId>());
         while (page.Remaining > 0)

@@ -4,6 +4,7 @@ using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Hosting.Journals;
 using Actors.Membership;
+using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Storage;
@@ -62,7 +63,7 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
         var pages = await Task.WhenAll(Enumerable.Range(0, groups.Count).Select(async group =>
         {
             var journal = await ReaderAsync(group).ConfigureAwait(false);
-            return await journal.ListIdsAsync(prefix, after, limit, onlyWithSkipped).ConfigureAwait(false);
+            return await journal.ListIdsAsync(prefix, after, limit, onlyWithSkipped, withAutomatic: true).ConfigureAwait(false);
         })).WaitAsync(cancellation).ConfigureAwait(false);
 
         // After the end of a group's page, that group may have ids that were not read. So the merged page ends there too.
@@ -149,7 +150,14 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
         if (kind is RecordKind.Snapshot)
         {
             var (snapshots, hasMore) = await journal.ListSnapshotsAsync(id, from, limit).ConfigureAwait(false);
-            return (snapshots.Select(Row.Of), hasMore ? snapshots[^1].Number + 1 : null);
+            long? end = hasMore ? snapshots[^1].Number + 1 : null;
+            var rows = snapshots.Select(Row.Of);
+            var automatic = (await journal.Entities.ReadStartAsync(id).ConfigureAwait(false)).Snapshot;
+            if (automatic is not null && automatic.Number >= from && automatic.Number < (end ?? long.MaxValue))
+                rows = rows.Append(Row.Of(automatic));
+
+            // A number names one record, so an ordinary actor's snapshot hides the automatic one of the same event.
+            return (rows.DistinctBy(row => row.Record.Number).OrderBy(row => row.Record.Number), end);
         }
 
         var highest = await journal.HighestAsync(id).ConfigureAwait(false);
@@ -225,5 +233,7 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
 
         public static Row Of(StoredSnapshot stored)
             => new(new JournalRecord(stored.Number, 0, null) { Time = stored.Time }, stored.Content);
+
+        public static Row Of(EntitySnapshot stored) => new(new JournalRecord(stored.Number, Size: 0, Payload: null), stored.Content);
     }
 }

@@ -1,3 +1,4 @@
+using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Wire;
 
@@ -10,16 +11,18 @@ internal static class Listings
     public static void Ids(ref ByteReader reader, IStateReader state, ByteWriter answer)
     {
         var (prefix, after, limit, onlyWithSkipped) = (reader.Block(), reader.Block(), reader.Int32(), reader.Bool());
+        var withAutomatic = reader.Remaining > 0 && reader.Bool();
         byte[] from = after.Span.SequenceCompareTo(prefix.Span) < 0 || after.IsEmpty ? KeyOf(prefix.Span) : [.. KeyOf(after.Span), 0];
         var rows = state.Scan(from, [.. KeyOf(prefix.Span), byte.MaxValue]);        // UTF-8 never has this byte
         Page(rows, limit, answer, (row, item) =>
         {
             var id = row.Key.AsSpan(1);
             var record = IdRecord.Of(state, id) ?? IdRecord.New;
+            var automatic = withAutomatic ? EntitySnapshot.In(EntitySpace.Of(state, id)) : null;
             item.Block(id);
             item.Int64(record.Highest);
             item.Int64(record.Deleted);
-            item.Int64(record.Snapshot);
+            item.Int64(Math.Max(record.Snapshot, automatic?.Number ?? -1));
             item.Int64(SkipMarks.CountOf(state, id));
         });
 

@@ -29,11 +29,12 @@ internal sealed class PendingCommit(EntityHost host, JournalGroups groups, Entit
 
     public void Record(object change) => Events.Add(host.EncodeEvent(change, writer));
 
-    public void Send(SentMessage message) => Commit.Messages.Add(new Parcel(ParcelKind.Message, EncodeItem(message.Message))
+    public void Send(SentMessage message)
     {
-        From = self,
-        To = host.ClassOf(message.Entity).AddressOf(message.Id, groups),
-    });
+        var target = host.ClassOf(message.Entity).AddressOf(message.Id, groups);
+        EntityIds.RequireUnreserved(host.System, message.Entity, message.Id);
+        Commit.Messages.Add(new Parcel(ParcelKind.Message, EncodeItem(message.Message)) { From = self, To = target });
+    }
 
     // The delay counts too, so a late clock of this node makes no timer early.
     public void Schedule(ScheduledTimer timer, TimeSpan delay) => Commit.Timers.Add(

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Reflection;
 using System.Text;
+using Actors.Hosting;
 using Actors.Persistence;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -20,6 +21,10 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
 
     /// <summary>A region drops a message that has this shard.</summary>
     private const string NoShard = "";
+
+    private const string HandOffStopper = nameof(HandOffStopper);
+    private const string RememberEntitiesStore = nameof(RememberEntitiesStore);
+    private const string RememberEntitiesStarter = nameof(RememberEntitiesStarter);
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
@@ -57,6 +62,17 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
         var hash => Math.Abs(hash) % shards,
     };
 
+    /// <summary>For a stored message, whose sender would never learn that the region refuses it.</summary>
+    /// <exception cref="ArgumentException">An actor of Akka has the id as its name.</exception>
+    public static void RequireUnreserved(ActorSystem system, Type target, string id)
+    {
+        if (id is not (HandOffStopper or RememberEntitiesStore or RememberEntitiesStarter))
+            return;
+        var ids = NodePlan.Of(system).Features.OfType<IEntityFeature>().First(feature => feature.Type == target).Ids;
+        if (ids.IsReserved(id))
+            throw ids.Reserved(id);
+    }
+
     public override string? EntityId(object message) => null;
 
     /// <remarks>It runs in each region that a message passes, so it also stops the messages of older nodes.</remarks>
@@ -77,10 +93,13 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
     /// <summary>An entity's actor has its id as its name, and a shard has further children with these names.</summary>
     private bool IsReserved(string id) => id switch
     {
-        "HandOffStopper" => true,
-        "RememberEntitiesStore" or "RememberEntitiesStarter" => RemembersEntities,
+        HandOffStopper => true,
+        RememberEntitiesStore or RememberEntitiesStarter => RemembersEntities,
         _ => false,
     };
+
+    private ArgumentException Reserved(string id) =>
+        Invalid($"a {entity} cannot have the id '{id}' of an actor of Akka: take another", nameof(id));
 
     private void Refuse(string id, object? message)
     {
@@ -90,6 +109,6 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
         if (message is ShardRegion.StartEntity && StartEntityAck is not null)
             sender?.Tell(StartEntityAck.Invoke([id, NoShard]));
         else if (AskSender.IsAsk(sender))
-            sender.Tell(new Status.Failure(Invalid($"a {entity} cannot have the id '{id}' of an actor of Akka: take another", nameof(id))));
+            sender.Tell(new Status.Failure(Reserved(id)));
     }
 }

@@ -121,6 +121,9 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
         AddDirectCalls();
         foreach (var entity in declared.Durable.Values)
             Add(() => new DurableFeature(entity));
+        if (declared.Durable.Count > 0)
+            Add(() => new InboxFeature());
+        Add(() => new BacklogHealth(declared.Durable.Values));
         foreach (var make in declared.Features)
             Add(() => make(services));
         if (HasCluster && !IsTest)

@@ -47,6 +47,9 @@ internal enum JournalRequest : byte
     /// <summary>Some <see cref="EntityStore.EntityCommit"/>s, each with its own answer. From the eighth level on.</summary>
     CommitEntities = 17,
 
+    /// <summary>A <see cref="EntityStore.ParcelMark"/>. From the ninth level on.</summary>
+    MarkParcel = 18,
+
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,

@@ -29,7 +29,7 @@ public sealed class StoredRecordsTests
                 .. await SecondLevelAsync(), .. await MarksAsync(), .. await ThirdLevelAsync(), .. await ProjectionsAsync(),
                 .. await RosterAsync(), .. await FifthLevelAsync(), .. await SubscriptionsAsync(), .. await RecoveriesAsync(),
                 .. await KeptRangeAsync(), .. await BatchPartsAsync(), .. await RestAsync(), .. await ImportAsync(),
-                .. await SecondImportAsync(), .. await EntitiesAsync(),
+                .. await SecondImportAsync(), .. await EntitiesAsync(), .. await ParcelMarksAsync(),
             ]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
@@ -168,6 +168,21 @@ public sealed class StoredRecordsTests
         foreach (var request in (RequestId[])[new(Time: 1, 2), RequestId.OfToken("one"u8)])
             await journal.Entities.CommitAsync("a", await EntityRowTests.FullCommitAsync(journal, request));
         return [.. Records("journal with an entity", group), Line("whole commit of an entity", group.Commands[0])];
+    }
+
+    private static async Task<IEnumerable<string>> ParcelMarksAsync()
+    {
+        var group = new AppliedGroup(new JournalMachine()) { HasWallTime = true };
+        group.RaiseLevel(JournalMachine.NinthLevel);
+        var journal = new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(1)).Entities;
+        await ParcelMarkTests.SendAsync(journal, messages: 2);
+        for (var process = 1; process <= ParcelMarks.Limit + 1; process++)
+            await journal.MarkAsync(new ParcelMark("a", Number: 1, process));
+        var mark = new ParcelMark("a", Number: 2, Process: 5);
+        await journal.MarkAsync(mark with { HasSurvived = true });
+        await journal.MarkAsync(mark);
+        await journal.MarkAsync(mark with { Process = 6 });
+        return Records("journal with marked parcels", group);
     }
 
     private static async Task<IEnumerable<string>> BatchPartsAsync()

@@ -8,7 +8,7 @@ namespace Actors.Durable;
 internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : UntypedActor, IWithUnboundedStash
 {
     private readonly RequestRunner _requests = new(entity);
-    private readonly InboxRunner _inbox = new(entity);
+    private readonly InboxRunner _inbox = new(entity, InboxGuard.Of(entity.Host.System), queue.Self);
     private IActorRef? _waker;
     private bool _isStepDue;
 

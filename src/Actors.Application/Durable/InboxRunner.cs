@@ -1,8 +1,10 @@
 using System.Diagnostics;
+using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Typed;
+using Akka.Actor;
 using Akka.Event;
 
 namespace Actors.Durable;
@@ -16,26 +18,46 @@ internal sealed class InboxRunner
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     private readonly StoredEntity _entity;
+    private readonly InboxGuard _guard;
+    private readonly IActorRef _self;
     private readonly List<InboxItem> _page = [];
     private readonly HashSet<string> _stuckSenders = [];
+    private HashSet<long>? _survived;       // the waiting parcels whose handlers have ended here, so that they are no suspects
     private volatile bool _mustRead;
+    private volatile bool _awaitsGuard;
     private bool _isInPass;
     private long _version;
     private long _cursor;
     private long _passedAt;
     private long? _warnedAt;
 
-    public InboxRunner(StoredEntity entity)
+    /// <param name="self">The entity's actor.</param>
+    public InboxRunner(StoredEntity entity, InboxGuard guard, IActorRef self)
     {
         _entity = entity;
+        _guard = guard;
+        _self = self;
         entity.Loaded += OnLoaded;
         entity.Committed += OnCommitted;
     }
 
-    public bool HasWork => _mustRead || _page.Count > 0 || _entity.Snapshots.IsOverdue;
+    private enum Progress
+    {
+        Committed,
+        Stuck,
+
+        /// <summary>The parcel, or the whole inbox, gets another try.</summary>
+        Deferred,
+    }
+
+    public bool HasWork => !_awaitsGuard && (_mustRead || _page.Count > 0 || _entity.Snapshots.IsOverdue);
 
     /// <summary>It may be called while a step runs.</summary>
-    public void Wake() => _mustRead = true;
+    public void Wake()
+    {
+        _mustRead = !_guard.IsPaused;
+        _awaitsGuard = false;
+    }
 
     /// <summary>Never throws. After a failure, the next wake tries again.</summary>
     public async ValueTask StepAsync()
@@ -53,7 +75,10 @@ internal sealed class InboxRunner
         }
         catch (Exception e)
         {
-            Warn("its inbox or its snapshot", e);
+            if (e is InvariantViolation)
+                _entity.Host.Log.Error(e, "{0} has broken a rule of its inbox", _entity.Name);
+            else
+                Warn("its inbox or its snapshot", e);
             Rewind();
             _mustRead = false;
             _entity.Snapshots.IsOverdue = false;
@@ -96,6 +121,7 @@ internal sealed class InboxRunner
             Wake();
         if (!_entity.IsLoaded || page.Items is not [.., var last])
             return;
+        InvariantViolation.Require(page.Items[0].Number > _cursor, $"parcel {page.Items[0].Number} is read after parcel {_cursor}");
         _cursor = last.Number;
         _page.AddRange(page.Items);
     }
@@ -108,15 +134,68 @@ internal sealed class InboxRunner
         // Timers have no order that a stuck one could break.
         var sender = item.Parcel.Kind is ParcelKind.Timer ? $"\n{item.Parcel.Text}" : item.Parcel.From.PersistenceId;
         var mayRun = item.Row.List is BacklogList.Messages && !_stuckSenders.Contains(sender);
-        if (!mayRun || !await TryHandleAsync(item).ConfigureAwait(false))
+        if (!mayRun || await RunAsync(item).ConfigureAwait(false) is Progress.Stuck)
             _stuckSenders.Add(sender);
     }
 
-    /// <summary>False when the parcel must wait.</summary>
-    private async Task<bool> TryHandleAsync(InboxItem item)
+    private async Task<Progress> RunAsync(InboxItem item)
     {
         if (Read(item.Parcel) is not { } message)
-            return false;
+            return Progress.Stuck;
+        var isSuspect = _guard.IsSuspect(item) && _survived?.Contains(item.Number) is not true;
+        if (!isSuspect || !await _entity.Journal.HasLevelAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
+            return await HandleAsync(item, message).ConfigureAwait(false);
+
+        var run = new MarkedRun(_entity.Journal, new ParcelMark(_entity.Address.PersistenceId, item.Number, _guard.Process));
+        _awaitsGuard = true;        // before the attempt, because the wake may come at once
+        if (!_guard.TryEnter(run, _self))
+        {
+            _page.Insert(0, item);
+            return Progress.Deferred;
+        }
+
+        _awaitsGuard = false;
+        try
+        {
+            return await RunSuspectAsync(item, message, run).ConfigureAwait(false);
+        }
+        finally
+        {
+            _guard.Exit();
+        }
+    }
+
+    // The commit removes the marks. Without one they go too, or unrelated crashes would park a parcel that waits.
+    private async Task<Progress> RunSuspectAsync(InboxItem item, object message, MarkedRun run)
+    {
+        switch (await run.MarkAsync().ConfigureAwait(false))
+        {
+            case MarkResult.Parked:
+                WarnOfParking(item, ParcelMarks.Trouble);
+                return Progress.Stuck;
+            case MarkResult.NotWaiting:
+                return ReadAgain();
+        }
+
+        var progress = Progress.Stuck;
+        try
+        {
+            progress = await HandleAsync(item, message).ConfigureAwait(false);
+            return progress;
+        }
+        finally
+        {
+            if (progress is not Progress.Committed)
+            {
+                await run.UnmarkAsync().ConfigureAwait(false);
+                (_survived ??= []).Add(item.Number);
+            }
+        }
+    }
+
+    private async Task<Progress> HandleAsync(InboxItem item, object message)
+    {
+        InvariantViolation.Require(_entity.Head.Version == _version, $"parcel {item.Number} was read at an earlier version of its entity");
         var meter = new TurnMeter(_entity.Hosted.Name, message, item.Row.Trace);
         var outcome = AnswerKind.Retry;
         try
@@ -127,13 +206,14 @@ internal sealed class InboxRunner
             if (decision.Failure is { } failure && TransientFailures.Include(failure))
             {
                 Warn($"its {item.Parcel.Describe()}", failure);
-                return false;
+                return Progress.Stuck;
             }
 
             decision.Changes.Commit.Trace = meter.Next;
-            if (await TryCommitAsync(item, decision).ConfigureAwait(false))
-                outcome = decision.Answer.Kind;
-            return true;
+            if (!await TryCommitAsync(item, decision).ConfigureAwait(false))
+                return ReadAgain();
+            outcome = decision.Answer.Kind;
+            return Progress.Committed;
         }
         finally
         {
@@ -147,16 +227,23 @@ internal sealed class InboxRunner
         commit.Handled = item.Number;
         commit.Refusal = decision.Failure is null ? null : string.Concat(decision.Answer.Reason.EnumerateRunes().Take(MaxReasonLength));
         if (!await _entity.TryCommitAsync(decision.Changes).ConfigureAwait(false))
-        {
-            Rewind();
-            Wake();
             return false;
-        }
 
+        _survived?.Remove(item.Number);
         if (commit.Refusal is { } reason && item.Parcel.Kind is not ParcelKind.Message)
-            _entity.Host.Log.Warning("{0}: its {1} is parked; see 'actors backlog': {2}", _entity.Name, item.Parcel.Describe(), reason);
+            WarnOfParking(item, reason);
         return true;
     }
+
+    private Progress ReadAgain()
+    {
+        Rewind();
+        Wake();
+        return Progress.Deferred;
+    }
+
+    private void WarnOfParking(InboxItem item, string reason) =>
+        _entity.Host.Log.Warning("{0}: its {1} is parked; see 'actors backlog': {2}", _entity.Name, item.Parcel.Describe(), reason);
 
     /// <summary>Null when this version of the class does not know the message. Another one may, so it is not refused.</summary>
     private object? Read(Parcel parcel)

@@ -29,6 +29,8 @@ internal static class DueList
         space.Journal.Publish(list, Topics.Encode([Topics.DueEntities]));
     }
 
+    public static bool Has(EntitySpace space, DueKind kind) => space.Get(PointerOf(kind)) is not null;
+
     public static void Remove(EntitySpace space, DueKind kind)
     {
         if (space.Get(PointerOf(kind)) is not { } key)

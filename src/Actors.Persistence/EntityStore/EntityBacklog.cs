@@ -31,10 +31,10 @@ internal sealed class EntityBacklog : IBacklogRows
     {
         if (EntitySpace.PrefixLength(key) == 0)
             return;
-        if (Inbox.IsParcel(Inner(key)))
-            context.State.Put(key, (WaitingRow.Decode(value) with { List = BacklogList.Paused }).Encode());
-        else
+        if (!Inbox.IsParcel(Inner(key)))
             Typed.Pause([.. Inner(key)], value, plan, SpaceOf(key, context.State, context));
+        else if (WaitingRow.Decode(value) is { List: not BacklogList.Parked } row)
+            context.State.Put(key, (row with { List = BacklogList.Paused }).Encode());
     }
 
     public string? Take(BacklogStep step, ApplyContext context)
@@ -59,10 +59,12 @@ internal sealed class EntityBacklog : IBacklogRows
     {
         var space = SpaceOf(key, state);
         var entity = KeyValueText.Describe(space.Id);
-        if (Inbox.IsParcel(Inner(key)))
-            return $"{entity}: {ParcelIn(value).Describe()} waits for its handler";
-        if (RowKeys.KindOf(Inner(key)) is RowKind.Timer && WaitingRow.Decode(value) is { List: BacklogList.Parked } parked)
+        var isInInbox = Inbox.IsParcel(Inner(key));
+        var hasParcel = isInInbox || RowKeys.KindOf(Inner(key)) is RowKind.Timer;
+        if (hasParcel && WaitingRow.Decode(value) is { List: BacklogList.Parked } parked)
             return $"{entity}: {ParcelIn(value).Describe()}: {parked.Trouble}";
+        if (isInInbox)
+            return $"{entity}: {ParcelIn(value).Describe()} waits for its handler";
         return $"{entity}: {Typed.Describe([.. Inner(key)], value, space)}";
     }
 
@@ -102,7 +104,7 @@ internal sealed class EntityBacklog : IBacklogRows
         switch (step)
         {
             case StepKind.Run:
-                space.Put(key, (row with { List = BacklogList.Messages }).Encode());
+                space.Put(key, (row with { List = BacklogList.Messages, Trouble = "" }).Encode());
                 inbox.Announce(Parcel.Decode(row.Command));
                 break;
             case StepKind.Drop:

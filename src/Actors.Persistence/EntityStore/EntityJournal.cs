@@ -76,6 +76,15 @@ internal sealed class EntityJournal(JournalClient journal)
         return ((CommitResult)answer.Byte(), answer.Int64());
     }
 
+    /// <summary>Needs level 9.</summary>
+    /// <exception cref="OperationFailedException">Nothing was stored, or with the outcome Unknown, perhaps all.</exception>
+    public async Task<MarkResult> MarkAsync(ParcelMark mark)
+    {
+        var command = JournalClient.Begin(JournalRequest.MarkParcel);
+        command.Block(mark.Encode());
+        return (MarkResult)(await journal.SubmitAsync(command).ConfigureAwait(false)).Span[0];
+    }
+
     public async Task<EntityStart> ReadStartAsync(string id)
     {
         var bytes = await AskAsync(Begin(EntityQuery.Start, id)).ConfigureAwait(false);

@@ -27,6 +27,9 @@ internal enum EntityRow : byte
     /// <summary>By a <see cref="DueKind"/>: the entity's key in the <see cref="DueList"/>.</summary>
     DueKey = 40,
 
+    /// <summary>By the number of a parcel: its <see cref="ParcelMarks"/>.</summary>
+    Marks = 41,
+
     /// <summary>This and the next kinds are in the space of the empty id, which all entities share.</summary>
     Expiry = 48,
     Receipt = 49,

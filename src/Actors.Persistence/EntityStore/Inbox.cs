@@ -32,7 +32,7 @@ internal readonly struct Inbox(EntitySpace space)
         Save(head with { Count = head.Count + 1, Last = head.Last + 1 });
         space.Add(key, new WaitingRow(BacklogList.Messages, space.WallTime, parcel.Encode()) { Trace = trace }.Encode());
         if (parcel.Kind is ParcelKind.Timer)
-            space.Add(FiredKey(parcel.Text), key);
+            AddFired(parcel.Text, key);
         else if (parcel.Kind is ParcelKind.Message)
             space.ChangeCount(ArrivedKey(parcel.From), 1);
         Announce(parcel);
@@ -43,14 +43,15 @@ internal readonly struct Inbox(EntitySpace space)
 
     public Parcel Remove(byte[] key)
     {
-        var parcel = Parcel.Decode(WaitingRow.In(space, key)!.Command);
+        var head = ReadHead();
+        var parcel = RequireParcel(key, head);
         space.Delete(key);
+        ParcelMarks.Remove(space, key);
         if (parcel.Kind is ParcelKind.Timer)
             space.Delete(FiredKey(parcel.Text));
         else if (parcel.Kind is ParcelKind.Message)
             space.ChangeCount(ArrivedKey(parcel.From), -1);
 
-        var head = ReadHead();
         var isLast = head.Count == 1;
         Save(head with { Count = head.Count - 1, EmptyUpTo = isLast ? head.Last : head.EmptyUpTo });
         if (isLast)
@@ -69,6 +70,29 @@ internal readonly struct Inbox(EntitySpace space)
 
     private static byte[] ArrivedKey(EntityAddress sender) => EntitySpace.Key(EntityRow.Arrived, sender.Key);
 
+    private void AddFired(string timer, byte[] key)
+    {
+        InvariantViolation.Require(space.Get(FiredKey(timer)) is null, "a timer has fired while one with its name is in the inbox");
+        space.Add(FiredKey(timer), key);
+    }
+
+    /// <summary>Reads a parcel, which all other rows of the inbox must account for.</summary>
+    private Parcel RequireParcel(byte[] key, Head head)
+    {
+        var number = JournalKeys.NumberOf(key);
+        var row = WaitingRow.In(space, key);
+        InvariantViolation.Require(row is not null, $"parcel {number} leaves an inbox that does not have it");
+        InvariantViolation.Require(head.MayHave(number), $"parcel {number} is outside of its inbox, which has {head}");
+        InvariantViolation.Require(DueList.Has(space, DueKind.Inbox), $"parcel {number} is in an inbox that is not due");
+
+        var parcel = Parcel.Decode(row.Command);
+        if (parcel.Kind is ParcelKind.Timer)
+            InvariantViolation.Require(key.SequenceEqual(space.Get(FiredKey(parcel.Text))), $"parcel {number} is not its timer's last one");
+        else if (parcel.Kind is ParcelKind.Message)
+            InvariantViolation.Require(CountFrom(parcel.From) > 0, $"parcel {number} is not counted for its sender");
+        return parcel;
+    }
+
     private Head ReadHead()
     {
         if (space.Get(HeadKey) is not { } row)
@@ -79,6 +103,7 @@ internal readonly struct Inbox(EntitySpace space)
 
     private void Save(Head head)
     {
+        InvariantViolation.Require(head.Count >= 0 && head.Count <= head.Last - head.EmptyUpTo, $"an inbox cannot have {head}");
         var writer = new ByteWriter(24);
         writer.Int64(head.Count);
         writer.Int64(head.Last);
@@ -88,5 +113,8 @@ internal readonly struct Inbox(EntitySpace space)
 
     /// <param name="Last">The row stays when the inbox is empty, so that no number is used twice.</param>
     /// <param name="EmptyUpTo">It spares a scan the store's marks of deleted rows.</param>
-    private readonly record struct Head(long Count, long Last, long EmptyUpTo);
+    private readonly record struct Head(long Count, long Last, long EmptyUpTo)
+    {
+        public bool MayHave(long number) => Count > 0 && number > EmptyUpTo && number <= Last;
+    }
 }

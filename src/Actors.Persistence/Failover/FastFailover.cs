@@ -88,6 +88,9 @@ internal sealed class FastFailover : IExtension
     /// <summary>A pause of all members leaves each of them ready, because no other one could serve either.</summary>
     public string? WhyShutOut => Health is { Status: HealthStatus.Unhealthy } shutOut ? shutOut.Description : null;
 
+    /// <summary>True also when no member has stopped yet. False while the roster is unknown.</summary>
+    public bool WasLastStopOrderly => _renewer.Roster?.Verdicts is [] or [.., { IsOrderly: true }];
+
     private bool IsStopping => CoordinatedShutdown.Get(_system).ShutdownReason is not null;
 
     private TimeSpan Outage => _clock.Elapsed - _renewer.Times.AnsweredAt;

@@ -29,7 +29,7 @@ public sealed class StoredRecordsTests
                 .. await SecondLevelAsync(), .. await MarksAsync(), .. await ThirdLevelAsync(), .. await ProjectionsAsync(),
                 .. await RosterAsync(), .. await FifthLevelAsync(), .. await SubscriptionsAsync(), .. await RecoveriesAsync(),
                 .. await KeptRangeAsync(), .. await BatchPartsAsync(), .. await RestAsync(), .. await ImportAsync(),
-                .. await SecondImportAsync(), .. await EntitiesAsync(), .. await ParcelMarksAsync(),
+                .. await SecondImportAsync(), .. await EntitiesAsync(), .. await ParcelMarksAsync(), .. await AliasesAsync(),
             ]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
@@ -183,6 +183,18 @@ public sealed class StoredRecordsTests
         await journal.MarkAsync(mark);
         await journal.MarkAsync(mark with { Process = 6 });
         return Records("journal with marked parcels", group);
+    }
+
+    private static async Task<IEnumerable<string>> AliasesAsync()
+    {
+        var group = new AppliedGroup(new JournalMachine()) { HasWallTime = true };
+        group.RaiseLevel(JournalMachine.NinthLevel);
+        var journal = new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(1));
+        var commit = await EntityRowTests.FullCommitAsync(journal, RequestId.OfToken("one"u8));
+        commit.Alias = RequestId.OfToken("two"u8);
+        await journal.Entities.CommitAsync("a", commit);
+        var parked = new Parcel(ParcelKind.Timer, Bytes(2)) { Text = "fee", FirstId = new RequestId(Time: 1, 2) };
+        return [Line("commit of an entity with an alias", group.Commands[0]), Line("parcel that was parked", parked.Encode())];
     }
 
     private static async Task<IEnumerable<string>> BatchPartsAsync()

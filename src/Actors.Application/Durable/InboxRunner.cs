@@ -200,7 +200,7 @@ internal sealed class InboxRunner
         var outcome = AnswerKind.Retry;
         try
         {
-            var origin = new CallOrigin(_entity.Name, new RequestId(item.Row.Time, (ulong)item.Number), callers: []);
+            var origin = new CallOrigin(_entity.Name, item.Id, callers: []);
             var time = DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(item.Row.Time, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
             var decision = await _entity.DecideAsync(message, origin, time, meter.Span, hasCaller: false).ConfigureAwait(false);
             if (decision.Failure is { } failure && TransientFailures.Include(failure))

@@ -47,7 +47,10 @@ internal sealed class EntityCommits(ApplyContext context)
 
     private static void Settle(EntitySpace space, long number, string? refusal)
     {
-        var parcel = new Inbox(space).Remove(Inbox.KeyOf(number));
+        var key = Inbox.KeyOf(number);
+        var keepsId = refusal is not null && space.Level >= JournalMachine.NinthLevel;
+        RequestId? firstId = keepsId ? new InboxItem(number, WaitingRow.In(space, key)!).Id : null;
+        var parcel = new Inbox(space).Remove(key) with { FirstId = firstId };
         if (refusal is null)
             return;
         if (parcel.Kind is ParcelKind.Message)

@@ -26,6 +26,9 @@ internal readonly record struct ReceiptLookup(long Version, bool MayBeForgotten,
 internal sealed record InboxItem(long Number, WaitingRow Row)
 {
     public Parcel Parcel { get; } = Parcel.Decode(Row.Command);
+
+    /// <summary>The tokens of the handler's asks derive from it. It stays when an operator runs a parked parcel again.</summary>
+    public RequestId Id => Parcel.FirstId ?? new RequestId(Row.Time, (ulong)Number);
 }
 
 /// <param name="Cursor">The next page begins after it.</param>

@@ -49,6 +49,9 @@ internal sealed record Parcel(ParcelKind Kind, ReadOnlyMemory<byte> Payload)
     /// <summary>The name of a timer, or the reason of a return.</summary>
     public string Text { get; init; } = "";
 
+    /// <summary>For a parcel that was parked, its first <see cref="InboxItem.Id"/>. Null below level 9.</summary>
+    public RequestId? FirstId { get; init; }
+
     public static Parcel Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ByteReader(bytes);
@@ -57,6 +60,7 @@ internal sealed record Parcel(ParcelKind Kind, ReadOnlyMemory<byte> Payload)
             From = EntityAddress.Read(ref reader),
             To = EntityAddress.Read(ref reader),
             Text = reader.Text(),
+            FirstId = reader.Remaining > 0 ? RequestId.Decode(reader.Block()) : null,
         };
     }
 
@@ -73,6 +77,8 @@ internal sealed record Parcel(ParcelKind Kind, ReadOnlyMemory<byte> Payload)
         From.Write(writer);
         To.Write(writer);
         writer.Text(Text);
+        if (FirstId is { } first)
+            writer.Block(first.Encode());
         return writer.ToArray();
     }
 

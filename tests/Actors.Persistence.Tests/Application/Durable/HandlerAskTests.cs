@@ -52,6 +52,23 @@ public sealed class HandlerAskTests : NotebookTest
     }
 
     [Fact]
+    public async Task The_asks_of_a_parked_timer_do_not_count_again_when_an_operator_runs_it()
+    {
+        await StartShopAsync();
+        await Book().Ask(new Order("timer", Runs: [[5], [5, 7], [5, 7, 9]], IsStamped: true, Parks: true));
+
+        for (var runs = 1; runs <= 2; runs++)
+        {
+            await Eventually.TrueAsync("the handler has run", () => Knobs.Seen.Count == runs);
+            await BacklogHasAsync(BacklogList.Parked, 1);
+            await Admin.RunBacklogAsync(Group, BacklogList.Parked);
+        }
+
+        Assert.Equal([5, 7, 9], await RepliesAsync());
+        Assert.Equal([5, 7, 9], await DebitsAsync());
+    }
+
+    [Fact]
     public async Task A_request_that_has_only_asked_stores_a_receipt_and_does_not_run_again()
     {
         await StartShopAsync();
@@ -100,7 +117,8 @@ public sealed class HandlerAskTests : NotebookTest
 
     /// <param name="Runs">The amounts that each run of the handler debits. All but the last run then fail.</param>
     [Name("till-order")]
-    internal sealed record Order(string How, long[][] Runs, bool IsStamped = false, bool IsParallel = false) : IRequest<long>;
+    internal sealed record Order(string How, long[][] Runs, bool IsStamped = false, bool IsParallel = false, bool Parks = false)
+        : IRequest<long>;
 
     [Name("till-debit")] internal sealed record Debit(long Cents, DateTimeOffset Time = default, Guid Id = default) : IRequest<long>;
     [Name("till-list")] internal sealed record ListAmounts : IRequest<Amounts>;
@@ -152,7 +170,9 @@ public sealed class HandlerAskTests : NotebookTest
             }
 
             var replies = await Task.WhenAll(asks);
-            return run == order.Runs.Length - 1 ? replies : throw new OperationFailedException(Outcome.Unavailable, "away");
+            if (run == order.Runs.Length - 1)
+                return replies;
+            throw order.Parks ? new HttpRequestException("away") : new OperationFailedException(Outcome.Unavailable, "away");
         }
     }
 }

@@ -1,6 +1,9 @@
+using Actors.Clustering;
 using Actors.Hosting;
+using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
+using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
 using Akka.Actor;
 using Akka.Cluster;
@@ -23,6 +26,15 @@ internal sealed class BacklogHealth(IReadOnlyCollection<HostedClass> entities) :
         return cluster.SelfRoles.Contains(role) || cluster.State.Members.Any(member => member.HasRole(role));
     }
 
+    /// <summary>Null unless this node leads a state machine, and lacks its handler. Members fetch the effects of the journal.</summary>
+    private static string? MissingHandlerOf(ReplicaStatus leader, ClusterNode node)
+    {
+        if (leader.Node != node.Id || node is not DiskNode self || self.SettingsOf(leader.Group) is not { } group)
+            return null;
+        var name = EffectWorker.NameFor(group);
+        return self.HasEffectHandler(name) || group.StateMachine() is JournalMachine ? null : name;
+    }
+
     private static async Task<bool> HasEffectsAsync(ActorSystem system, HostedClass entity, CancellationToken stop)
     {
         if (EntityHost.Of(system).Journal.Known is not { } groups)
@@ -42,12 +54,16 @@ internal sealed class BacklogHealth(IReadOnlyCollection<HostedClass> entities) :
 
     private async Task<HealthCheckResult> CheckAsync(ActorSystem system, CancellationToken stop)
     {
-        var replicas = await IHostedNode.Of(system).Node.Replication.StatusAsync(Limit, stop).ConfigureAwait(false);
+        var node = IHostedNode.Of(system).Node;
+        var replicas = await node.Replication.StatusAsync(Limit, stop).ConfigureAwait(false);
         List<string> troubles = [];
         foreach (var group in replicas.GroupBy(replica => replica.Group))
         {
-            if (ReplicaStatus.LeaderIn(group)?.Backlog is { Parked: > 0 and var parked })
+            var leader = ReplicaStatus.LeaderIn(group);
+            if (leader?.Backlog is { Parked: > 0 and var parked })
                 troubles.Add($"{group.Key}: {parked} parked: run or drop each with 'actors backlog'");
+            if (leader?.Backlog is { Effects: > 0 } && MissingHandlerOf(leader, node) is { } name)
+                troubles.Add($"the effects of '{name}' have no handler on their leader: call AddEffectHandler on each node");
         }
 
         foreach (var entity in entities.Where(entity => entity.Class.EffectType is not null && !HasHandler(system, entity)))
@@ -58,6 +74,6 @@ internal sealed class BacklogHealth(IReadOnlyCollection<HostedClass> entities) :
 
         if (entities.Count > 0 && InboxGuard.Of(system).IsPaused)
             troubles.Add(InboxFeature.PausedLine);
-        return troubles.Count == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(string.Join("; ", troubles));
+        return troubles.Count == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(string.Join("; ", troubles.Distinct()));
     }
 }

@@ -88,6 +88,8 @@ internal sealed class DiskNode : ClusterNode, IGroupHost
         return _effectWorkers.TryAdd(name, worker) ? worker : null;
     }
 
+    public bool HasEffectHandler(string name) => _effectWorkers.ContainsKey(name);
+
     /// <summary>Starts the created groups and keyspaces. The node must have a root, and those of its configuration.</summary>
     public Catalog StartCatalog(IDefinitionReader reader, ILoggingAdapter log)
     {

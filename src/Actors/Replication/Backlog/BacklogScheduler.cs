@@ -25,7 +25,7 @@ internal sealed class BacklogScheduler(
     private static readonly TimeSpan MeasureInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(30);
 
-    private readonly string _owner = settings.Placing is Placing.Shard ? ShardNames.OwnerOf(settings.Id).Keyspace : settings.Id.Name.Value;
+    private readonly string _owner = EffectWorker.NameFor(settings);
     private Courier? _courier;
     private (long Due, TimeSpan Until) _timersSleep;        // an earlier timer ends the sleep
     private TimeSpan? _wakesAt;

@@ -34,6 +34,10 @@ internal sealed class EffectWorker(EffectParts parts, Jobs jobs, Random random)
     private readonly OrderedDictionary<GroupId, Action> _waiting = [];      // the shards take turns
     private bool _isDraining;
 
+    /// <summary>The name under which an application adds the handler for the effects of a group.</summary>
+    public static string NameFor(GroupSettings group) =>
+        group.Placing is Placing.Shard ? ShardNames.OwnerOf(group.Id).Keyspace : group.Id.Name.Value;
+
     /// <summary>Claims the effect and calls the handler. Without room, it returns false, and wakes the group later.</summary>
     public bool TryStart(GroupId group, byte[] row, EffectOffer offer, Action wake)
     {

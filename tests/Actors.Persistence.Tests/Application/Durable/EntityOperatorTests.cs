@@ -3,6 +3,7 @@ using Actors.Hosting.Journals;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Akka.Configuration;
+using Actors.Typed;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -113,9 +114,24 @@ public sealed class EntityOperatorTests : NotebookTest
 
         await RunAsync("emit key record a");
 
-        Assert.StartsWith("the effects of 'books' have no handler", await HealthBecomesAsync(HealthStatus.Degraded));
+        var trouble = await HealthBecomesAsync(HealthStatus.Degraded);
+        Assert.Equal("the effects of 'books' have no handler: call AddEffectHandler on a member", trouble);
         await StartAsync(AddErrands);
         await HealthBecomesAsync(HealthStatus.Healthy);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_effect_of_a_state_machine_without_a_handler_degrades_the_health_too(bool isKeyspace)
+    {
+        await StartAsync(app => _ = isKeyspace ? app.AddKeyspace<Mailroom>("mail") : app.AddGroup<Mailroom>("mail"));
+
+        await (isKeyspace
+            ? App.Get<TypedKeyspace<string, long>>().Of("ann").SubmitAsync("hello")
+            : App.Get<TypedGroup<string, long>>().SubmitAsync("hello"));
+
+        Assert.StartsWith("the effects of 'mail' have no handler", await HealthBecomesAsync(HealthStatus.Degraded));
     }
 
     [Fact]
@@ -161,5 +177,14 @@ public sealed class EntityOperatorTests : NotebookTest
         return (await CheckAsync()).Description;
 
         Task<HealthReportEntry> CheckAsync() => MixedCluster.HealthAsync(App, "backlog");
+    }
+
+    private sealed class Mailroom : MessagingStateMachine<string, long, string>
+    {
+        protected override long Apply(string command)
+        {
+            Emit(command);
+            return 0;
+        }
     }
 }

@@ -62,7 +62,7 @@ internal sealed class RequestRunner(StoredEntity entity)
     {
         if (call is not { Id.IsToken: true, NeedsReceipt: true, Alias: null })
             return null;
-        if (!await entity.Journal.HasLevelAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
+        if (!await entity.CommitsAtAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
             return null;
         return call.CanonicalFingerprint ?? entity.Host.Messages.CanonicalFingerprintOf(request);
     }
@@ -92,7 +92,7 @@ internal sealed class RequestRunner(StoredEntity entity)
                 return EntityAnswer.Decode(lookup.Answer);
         }
 
-        var storesAlias = call?.Alias is not null && await entity.Journal.HasLevelAsync(JournalMachine.NinthLevel).ConfigureAwait(false);
+        var storesAlias = call?.Alias is not null && await entity.CommitsAtAsync(JournalMachine.NinthLevel).ConfigureAwait(false);
         var start = Stopwatch.GetTimestamp();
         var origin = new CallOrigin(entity.Name, call?.Id ?? RequestId.New(), (IReadOnlyList<string>?)call?.Callers ?? []);
         var decision = await entity.DecideAsync(request, origin, DateTimeOffset.UtcNow, meter.Span, hasCaller: true).ConfigureAwait(false);

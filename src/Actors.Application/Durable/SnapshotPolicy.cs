@@ -37,7 +37,7 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
 
     /// <summary>Usually null.</summary>
     /// <param name="last">The number of the last event in the state.</param>
-    public async ValueTask<EntitySnapshot?> OnCommitAsync(DurableEntity entity, JournalClient journal, int events, long last)
+    public async ValueTask<EntitySnapshot?> OnCommitAsync(DurableEntity entity, EntityJournal journal, int events, long last)
     {
         _events += events;
         if (_events < _interval)
@@ -56,7 +56,7 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
             state.WarnOnce($"cannot replay its deleted events, so it stores a snapshot that changes its state: {loss}");
         replays?.Begin(loss is null ? fresh => fresh.Value = host.Stored.Decode(bytes) : null, bytes.Length);
         InvariantViolation.Require(!bytes.IsEmpty, $"the snapshot after event {last} has no bytes");
-        var content = await journal.StoreAsync(bytes).ConfigureAwait(false);
+        var content = await journal.Events.StoreAsync(bytes).ConfigureAwait(false);
         return new EntitySnapshot(last, entity.StateVersion, state.Shape.Hash, content);
     }
 

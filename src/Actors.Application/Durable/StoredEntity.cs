@@ -62,6 +62,13 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         }
     }
 
+    /// <summary>True when a commit would find the level. A new journal is given a moment to reach it.</summary>
+    public async ValueTask<bool> CommitsAtAsync(int level)
+    {
+        await host.Journal.WriterAsync(Address.PersistenceId).ConfigureAwait(false);
+        return await Journal.HasLevelAsync(level).ConfigureAwait(false);
+    }
+
     /// <summary>False when an earlier instance has committed late. The entity must then be loaded again.</summary>
     public bool Confirm(long version)
     {
@@ -141,7 +148,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         commit.FirstEvent = _lastEvent + 1;
         commit.Events = await EncodeEventsAsync(changes).ConfigureAwait(false);
         if (hasState)
-            commit.Snapshot = await Snapshots.OnCommitAsync(entity.Entity, Journal.Events, changes.Events.Count, last).ConfigureAwait(false);
+            commit.Snapshot = await Snapshots.OnCommitAsync(entity.Entity, Journal, changes.Events.Count, last).ConfigureAwait(false);
 
         var (result, version) = await Journal.CommitAsync(Address.PersistenceId, commit).ConfigureAwait(false);
         if (result is CommitResult.OutboxFull)

@@ -5,7 +5,7 @@ using Akka.Configuration;
 
 namespace Actors.Durable;
 
-/// <summary>Watches the mutable objects that the initial states of all entities of a class have in common. Usually there are none.</summary>
+/// <summary>Watches the mutable objects that all initial states of a class have in common. Usually there are none.</summary>
 internal sealed class SharedInitial
 {
     private readonly List<(Place Place, FieldWatch Watch)> _shared = [];

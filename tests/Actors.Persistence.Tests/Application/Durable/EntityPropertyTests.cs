@@ -1,6 +1,5 @@
 using Actors.Replication.Operations;
 using Akka.Actor;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Persistence.Tests.Application.Durable;
 

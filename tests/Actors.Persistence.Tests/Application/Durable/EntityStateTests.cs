@@ -2,7 +2,6 @@ using System.Text.Json.Serialization;
 using Actors.Durable;
 using Actors.Persistence.EntityStore;
 using Actors.Replication.Operations;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Persistence.Tests.Application.Durable;
 

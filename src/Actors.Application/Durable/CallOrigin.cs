@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Actors.Persistence.EntityStore;
+using Akka.Actor;
 
 namespace Actors.Durable;
 
@@ -22,7 +23,20 @@ internal sealed class CallOrigin(string entity, RequestId request, IReadOnlyList
 
     public bool HaveAsksSwapped => _tokens is { HaveSwapped: true };
 
+    /// <summary>True when an ask can get no answer, because its region has stopped. Nothing of this run may count then.</summary>
+    public bool HasLostRegion { get; private set; }
+
     public void NoteAsk() => HasAsked = true;
+
+    /// <summary>A node stops all its regions at once. A handler that waited for its timeout would hold up the move of its shard.</summary>
+    /// <exception cref="InvalidOperationException">The region has stopped.</exception>
+    public void RequireRunning(IActorRef region)
+    {
+        if (region is not ActorRefWithCell { Underlying.IsTerminated: true })
+            return;
+        HasLostRegion = true;
+        throw new InvalidOperationException("this node stops, so the handler runs again on another one");
+    }
 
     /// <summary>Notes a request of other entities that waits behind this handler. Repetitions carry that news around a cycle.</summary>
     public void AddWaiters(IReadOnlyList<string> waiters) => ImmutableInterlocked.Update(ref _waiters, known => known.Union(waiters));

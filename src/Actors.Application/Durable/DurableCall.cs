@@ -38,11 +38,12 @@ internal sealed class DurableCall<TReply>(CallTable table, MessageCheck check, s
     {
         try
         {
+            Origin?.RequireRunning(Recipient);
             return Repetition(Origin?.CallersOf(Target));
         }
-        catch (InvalidOperationException cycle)
+        catch (InvalidOperationException hopeless)
         {
-            Fail(cycle);
+            Fail(hopeless);
             return null;
         }
     }

@@ -60,7 +60,6 @@ internal sealed class EntityHost : IExtension
         var declared = system.Settings.Setup.Get<Declarations>().GetOrElse(new Declarations()).Types;
         _named = declared.Where(each => !each.Options.ReadOnly).ToDictionary(each => each.Type, each => each.Options);
         Json = new StateJson(_named.GetValueOrDefault);
-        StrayExceptions.Catch();
     }
 
     public ExtendedActorSystem System { get; }
@@ -92,6 +91,7 @@ internal sealed class EntityHost : IExtension
         if (_classes.Values.FirstOrDefault(other => other.Format == entity.Format) is { } twin)
             throw new ConfigurationException($"'{twin.Name}' and '{entity.Name}' have the persistence id {twin.Format}: change one");
         _classes[entity.Class.Type] = entity;
+        StrayExceptions.Catch(entity.Class.Type, Log);
     }
 
     public HostedState StateOf(HostedClass entity) =>

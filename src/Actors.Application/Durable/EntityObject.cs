@@ -8,10 +8,15 @@ namespace Actors.Durable;
 /// <param name="entity">The first object, which has no state yet.</param>
 internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFactory factory, DurableEntity entity)
 {
+    /// <summary>A larger state is read from the journal after each refusal.</summary>
+    private const int MaxBytesOfCheapUndo = 64 << 10;
+
     private readonly HostedState _state = host.StateOf(hosted);
     private readonly MutationCheck? _mutations = host.ChecksStates ? new(hosted.Class.State, host.Json) : null;
-    private readonly ReplayCheck? _replays = host.ChecksStates ? new(host.Json) : null;
+    private readonly ReplayCheck? _replays = host.ChecksStates ? new(host.Json, host.StateOf(hosted).Shared) : null;
     private object _committedState = null!;
+    private MutationCheck? _sinceCommit;
+    private bool _isCommitNoted;
     private bool _isFresh = true;
 
     public DurableEntity Entity { get; private set; } = entity;
@@ -22,7 +27,7 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
     public async Task<long> RecoverAsync(JournalClient journal, string persistenceId, EntityStart start)
     {
         _state.WatchInitial(factory);
-        _state.RequireInitialUnchanged();
+        _state.Shared.RequireUnchanged();
         var recovery = new EntityRecovery(host, _state, journal, persistenceId, start)
         {
             Entity = _isFresh ? Entity : Renew(),
@@ -31,7 +36,7 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
         };
         _isFresh = false;
         await recovery.RunAsync().ConfigureAwait(false);
-        _state.RequireInitialUnchanged();
+        _state.Shared.RequireUnchanged();
 
         Entity = recovery.Entity;
         OnCommitted();
@@ -39,13 +44,26 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
         return recovery.LastEvent;
     }
 
-    public EntityTurn NewTurn(PendingCommit changes, CallOrigin origin, DateTimeOffset time) =>
-        new(Entity, changes) { WallTime = time, Mutations = _mutations, Origin = origin };
+    public EntityTurn NewTurn(PendingCommit changes, CallOrigin origin, DateTimeOffset time)
+    {
+        if (_state.HasRefused && !_isCommitNoted)
+        {
+            _sinceCommit ??= new MutationCheck(hosted.Class.State, host.Json, MaxBytesOfCheapUndo);
+            _sinceCommit.Note(_committedState);
+            _isCommitNoted = true;
+        }
 
-    public void OnCommitted() => _committedState = Entity.Value;
+        return new EntityTurn(Entity, changes) { WallTime = time, Mutations = _mutations, Origin = origin };
+    }
 
-    /// <inheritdoc cref="SharedInitial.RequireUnchanged"/>
-    public void RequireInitialUnchanged() => _state.RequireInitialUnchanged();
+    public void OnCommitted()
+    {
+        _committedState = Entity.Value;
+        _isCommitNoted = false;
+    }
+
+    /// <inheritdoc cref="SharedObjects.RequireUnchanged"/>
+    public void RequireSharedUnchanged() => _state.Shared.RequireUnchanged();
 
     /// <summary>In tests and in development, shows that the events of a turn lead to the live state. Null when they do.</summary>
     /// <param name="lastEvent">The number of the event before them.</param>
@@ -81,7 +99,12 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
         Entity.Value = _committedState;
         if (hosted.Class.State.IsImmutable(_committedState))
             return true;
-        return isRefusal && !turn.HasApplied && _mutations?.MayHaveChanged(_committedState) is not true;
+        if (!isRefusal || turn.HasApplied)
+            return false;
+
+        // The handler may have tried its change on the state itself.
+        _state.HasRefused = true;
+        return _isCommitNoted && !_sinceCommit!.MayHaveChanged(_committedState);
     }
 
     private DurableEntity Renew()

@@ -30,7 +30,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
         "Record, Send, Schedule, Emit and WallTime work only while a handler runs: await its tasks, and keep them out of Apply";
 
     /// <summary>A key in the data of an exception.</summary>
-    private const string IsLogged = "Actors.IsLogged";
+    private const string LoggedKey = "Actors.IsLogged";
 
     private static readonly AsyncLocal<EntityTurn?> Running = new();
 
@@ -73,6 +73,8 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
         throw failure;
     }
 
+    public static bool IsLogged(Exception failure) => failure.Data.Contains(LoggedKey);
+
     public static object Untagged(object change) => change is Tagged tagged ? tagged.Payload : change;
 
     /// <summary>Returns the reply, or throws what the handler throws.</summary>
@@ -107,7 +109,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
             }
         }
 
-        if (!failure.Data.Contains(IsLogged))
+        if (!IsLogged(failure))
             _entity.LogStray($"its handler of {_request} has left code behind that has thrown: await each task", failure);
     }
 
@@ -205,7 +207,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
     {
         var logged = ExceptionDispatchInfo.SetCurrentStackTrace(new InvalidOperationException(OnlyInHandlers));
         _entity.LogStray($"{method} was called after its handler of {_request} had ended, and is lost: await each task", logged);
-        return new InvalidOperationException(OnlyInHandlers) { Data = { [IsLogged] = true } };
+        return new InvalidOperationException(OnlyInHandlers) { Data = { [LoggedKey] = true } };
     }
 
     private Lock.Scope Enter([CallerMemberName] string method = "")

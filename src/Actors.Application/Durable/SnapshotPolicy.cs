@@ -69,7 +69,7 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
         {
             var bytes = host.Stored.Encode(entity.Value);
             var loss = entity.FieldChangedByApply is { } field
-                ? $"Apply may change its field {field}, which no snapshot has: move it into the state, or mark a cache with [Derived]"
+                ? $"Apply changes its field {field}, or that is too large to check: move it into the state, or mark it with [Derived]"
                 : host.Json.FindLoss(entity.Value, host.Stored.Decode(bytes));
             return (bytes, loss);
         }

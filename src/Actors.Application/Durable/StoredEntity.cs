@@ -79,7 +79,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
     /// <summary>Runs a handler. A decision with changes must be committed next.</summary>
     /// <param name="span">The span of the handler; usually null.</param>
     /// <param name="hasCaller">False drops the reply, so that it cannot fail a message.</param>
-    /// <exception cref="OperationFailedException">The handler must run again, and the entity must first be loaded.</exception>
+    /// <exception cref="OperationFailedException">The handler must run again later.</exception>
     /// <exception cref="ConfigurationException">No state of the class can be trusted.</exception>
     public async ValueTask<Decision> DecideAsync(object message, CallOrigin origin, DateTimeOffset time, Activity? span, bool hasCaller)
     {
@@ -102,7 +102,9 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
                 failure = e;
             }
 
-            entity.RequireInitialUnchanged();
+            entity.RequireSharedUnchanged();
+            if (origin.HasLostRegion)
+                throw new OperationFailedException(Outcome.Unavailable, $"the node of {Name} stops, so its handler runs on another one");
             if (origin.HaveAsksSwapped)
             {
                 await PrepareNextRunAsync(turn, origin).ConfigureAwait(false);

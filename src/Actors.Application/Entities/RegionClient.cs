@@ -156,6 +156,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
         {
             var target = EntityType.NameOf(_entity, id);
             first.Callers = origin.CallersOf(target);
+            origin.RequireRunning(Region);
             origin.NoteAsk();
             origin.Tokens.Assign(first, target);
         }

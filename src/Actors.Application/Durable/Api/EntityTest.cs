@@ -11,8 +11,8 @@ public sealed class EntityTest<TState> where TState : notnull
     private readonly Entity<TState> _entity;
     private readonly EntityClass _class;
     private readonly MutationCheck _mutations;
-    private readonly SharedInitial _sharedInitial;
-    private readonly ReplayCheck _replays = new(StateJson.Default);
+    private readonly SharedObjects _shared;
+    private readonly ReplayCheck _replays;
 
     /// <summary>A copy of the object from before its first state. It stands in for the constructor.</summary>
     private readonly DurableEntity _unused;
@@ -32,7 +32,9 @@ public sealed class EntityTest<TState> where TState : notnull
         entity.Attach(id);
         _unused = new DeepCopy(_class.Fields).OfEntity(entity);
         entity.Reset();
-        _sharedInitial = new SharedInitial(entity, NewTwin());
+        _shared = new SharedObjects(_class);
+        _shared.Add(entity.Value, NewTwin().Value);
+        _replays = new ReplayCheck(StateJson.Default, _shared);
         BeginChecks();
     }
 
@@ -54,13 +56,13 @@ public sealed class EntityTest<TState> where TState : notnull
             AddToChecks(copy);
         }
 
-        _sharedInitial.RequireUnchanged();
+        _shared.RequireUnchanged();
         return this;
     }
 
     /// <summary>Handles a request, a message or a timer's message. It throws what the handler throws, and then keeps its state.</summary>
     /// <exception cref="InvalidOperationException">A replay of all events gives another state.</exception>
-    /// <exception cref="ConfigurationException">The entity has changed an initial state that all entities of its class share.</exception>
+    /// <exception cref="ConfigurationException">The entity has changed an object that all entities of its class share.</exception>
     public async Task<EntityOutcome> WhenAsync(object request)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -70,14 +72,14 @@ public sealed class EntityTest<TState> where TState : notnull
         {
             var turn = new EntityTurn(_entity, outcome) { WallTime = WallTime, Mutations = _mutations };
             outcome.Reply = await turn.RunAsync(request).ConfigureAwait(false);
-            _sharedInitial.RequireUnchanged();
+            _shared.RequireUnchanged();
             events.ForEach(AddToChecks);
             if (events.Count > 0 && _replays.TakeTurn())
                 _replays.RequireSameState(_entity, new DeepCopy(_class.Fields).OfEntity(_unused));
         }
         catch (Exception)
         {
-            _sharedInitial.RequireUnchanged();
+            _shared.RequireUnchanged();
             Undo();
             throw;
         }

@@ -11,29 +11,32 @@ internal sealed class HostedState(EntityClass entity, StateShape shape, ILogging
 
     private readonly ConcurrentDictionary<string, bool> _warnings = [];
     private readonly Lock _lock = new();
-    private volatile SharedInitial? _sharedInitial;
+    private volatile bool _knowsInitial;
 
     public StateShape Shape => shape;
+
+    public SharedObjects Shared { get; } = new(entity);
+
+    /// <summary>True once a handler has refused without an event. Only such a class pays for the cheap undo of that.</summary>
+    public bool HasRefused { get; set; }
 
     /// <summary>Finds out what initial states share. That must happen before any entity of the class applies an event.</summary>
     public void WatchInitial(EntityFactory objects)
     {
-        if (_sharedInitial is not null)
+        if (_knowsInitial)
             return;
         lock (_lock)
         {
-            if (_sharedInitial is not null)
+            if (_knowsInitial)
                 return;
             using var one = objects.CreateSpare();
             using var other = objects.CreateSpare();
             one.Entity.Reset();
             other.Entity.Reset();
-            _sharedInitial = new SharedInitial(one.Entity, other.Entity);
+            Shared.Add(one.Entity.Value, other.Entity.Value);
+            _knowsInitial = true;
         }
     }
-
-    /// <inheritdoc cref="SharedInitial.RequireUnchanged"/>
-    public void RequireInitialUnchanged() => _sharedInitial?.RequireUnchanged();
 
     public void WarnOnce(string problem)
     {

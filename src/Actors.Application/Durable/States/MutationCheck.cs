@@ -2,16 +2,14 @@ using Actors.Typed.RoundTrips;
 
 namespace Actors.Durable;
 
-/// <summary>In tests and in development, finds a handler that changes a mutable state itself. A restart would lose that change.</summary>
-internal sealed class MutationCheck(StateType type, StateJson json)
+/// <summary>Finds a handler that changes a mutable state itself. A restart would lose that change.</summary>
+/// <param name="maxBytes">Each check writes the whole state, so the checks end when it is larger.</param>
+internal sealed class MutationCheck(StateType type, StateJson json, int maxBytes = 8 << 10)
 {
-    /// <summary>Each check writes the whole state, so the checks end when it is larger. <see cref="ReplayCheck"/> continues.</summary>
-    private const int MaxBytes = 8 << 10;
-
     private byte[]? _last = [];
 
     /// <summary>False when the state is too large, or JSON cannot write it.</summary>
-    private bool IsWatching => _last is { Length: <= MaxBytes };
+    private bool IsWatching => _last?.Length <= maxBytes;
 
     public void Note(object state)
     {
@@ -27,10 +25,5 @@ internal sealed class MutationCheck(StateType type, StateJson json)
             throw new InvalidOperationException($"the handler has changed State itself, at {member}: call Record, and change it in Apply");
     }
 
-    private Place? FindChange(object state)
-    {
-        if (type.IsImmutable(state))
-            return null;
-        return json.TryEncode(state) is { } now ? json.FindDifference(state.GetType(), _last!, now) : new Place(state.GetType());
-    }
+    private Place? FindChange(object state) => type.IsImmutable(state) ? null : json.FindChange(_last!, state);
 }

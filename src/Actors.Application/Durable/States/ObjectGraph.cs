@@ -26,8 +26,9 @@ internal static class ObjectGraph
         foreach (var (value, place) in References(state, fields.Of))
         {
             var facts = FactsOf(value);
-            var isInTwoPlaces = !seen.Add(value) || facts.StaticInstances.Any(field => ReferenceEquals(field.GetValue(null), value));
-            if (isInTwoPlaces && (IsMutable(value) || !facts.IsComparedByValue))
+            var identityMatters = IsMutable(value) || !facts.IsComparedByValue;
+            var isStatic = facts.StaticInstances.Any(field => ReferenceEquals(field.GetValue(null), value));
+            if (isStatic || (identityMatters && !seen.Add(value)))
                 shared.Add(place);
         }
 
@@ -93,9 +94,15 @@ internal static class ObjectGraph
 
         public bool IsComparedByValue { get; } = ObjectGraph.IsComparedByValue(type);
 
-        public FieldInfo[] StaticInstances { get; } = ObjectGraph.IsComparedByValue(type)
+        /// <summary>None for a type whose instances equal their copies.</summary>
+        public FieldInfo[] StaticInstances { get; } = ObjectGraph.IsComparedByValue(type) && !IsRecordWithCollection(type)
             ? []
             : [.. StateFields.WithBases(type).SelectMany(each => each.GetFields(Static).Where(field => field.FieldType == each))];
+
+        // A record compares its collections by reference.
+        private static bool IsRecordWithCollection(Type type) =>
+            type.GetMethod(nameof(Equals), [type])?.IsDefined(typeof(CompilerGeneratedAttribute)) is true
+            && new StateFields([]).Of(type).Any(field => CollectionType.Of(field.FieldType).IsFinite);
 
         private static bool IsTuple(Type type) => type.IsAssignableTo(typeof(ITuple)) || type.Name == typeof(KeyValuePair<,>).Name;
 

@@ -1,8 +1,10 @@
+using Akka.Configuration;
+
 namespace Actors.Durable;
 
 /// <summary>In tests and in development, replays a history on a fresh object, and compares the result with the live state.</summary>
 /// <remarks>It keeps the history since the last snapshot in memory, so it changes no traffic of the journal.</remarks>
-internal sealed class ReplayCheck(StateJson json)
+internal sealed class ReplayCheck(StateJson json, SharedObjects shared)
 {
     /// <summary>A history of twice this size is replayed at each second write, and so on.</summary>
     private const int BytesPerWrite = 64 << 10;
@@ -48,15 +50,20 @@ internal sealed class ReplayCheck(StateJson json)
     }
 
     /// <exception cref="InvalidOperationException">A restart would change the state.</exception>
+    /// <exception cref="ConfigurationException">The replay has changed the live state, through an object that both have.</exception>
     public void RequireSameState(DurableEntity live, DurableEntity fresh)
     {
+        var before = json.TryEncode(live.Value);
         _restore!(fresh);
         foreach (var change in _events.SelectMany(read => read()))
             fresh.Replay(change);
+        if (before is not null && json.FindChange(before, live.Value) is { } common)
+            throw shared.Changed(common);
+        shared.Add(live.Value, fresh.Value);
         if (json.FindDifference(live.Value, fresh.Value) is { } member)
         {
             throw new InvalidOperationException($"{member} has another value after a replay of the events: change State only in Apply, "
-                + "and let Initial and Apply use nothing but the state and the event, such as a clock or a new Guid");
+                + "and let Initial and Apply use no clock, no new Guid, and not the order of a dictionary or set");
         }
     }
 }

@@ -48,15 +48,18 @@ internal sealed class StateJson(Func<Type, NamedTypeOptions?> declarationOf)
         return differences.Where(each => each.IsChange || each.Kind is DifferenceKind.Subtype).Select(each => each.Place).FirstOrDefault();
     }
 
-    /// <summary>As <see cref="FindDifference(object, object)"/>, for two results of <see cref="TryEncode"/>.</summary>
-    public Place? FindDifference(Type type, byte[] state, byte[] other)
+    /// <summary>Such a member, if it has changed since <see cref="TryEncode"/> gave these bytes.</summary>
+    public Place? FindChange(byte[] before, object state)
     {
-        if (state.AsSpan().SequenceEqual(other))
+        var type = state.GetType();
+        if (TryEncode(state) is not { } now)
+            return new Place(type);
+        if (before.AsSpan().SequenceEqual(now))
             return null;
         try
         {
             var options = RulesOf(type).Json.Shapes.Options;
-            return FindDifference(JsonSerializer.Deserialize(state, type, options)!, JsonSerializer.Deserialize(other, type, options)!);
+            return FindDifference(JsonSerializer.Deserialize(before, type, options)!, JsonSerializer.Deserialize(now, type, options)!);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -83,7 +86,9 @@ internal sealed class StateJson(Func<Type, NamedTypeOptions?> declarationOf)
         if (shared.Count == 0)
             return null;
         ObjectGraph.SharedIn(copy, shapes.Fields).ForEach(kept => shared.Remove(kept));
-        return shared is [var place, ..] ? $"{place} shares an object with another place, and is read back as a copy: keep its id" : null;
+        return shared is [var place, ..]
+            ? $"{place} has the same object as another member or a static field, and is read back as a copy: keep its id instead"
+            : null;
     }
 
     private static string Describe(Difference loss, ValueShapes shapes)

@@ -36,6 +36,7 @@ public sealed class EntityPropertyTests : NotebookTest
         Add<KindOf<Stacking>>(() => new Stacking(), loss: "Stacking.Numbers");
         Add<KindOf<Sharing>>(() => new Sharing(), loss: "Sharing.");
         Add<KindOf<Planned>>(() => new Planned(), loss: "Planned.Current");
+        Add<KindOf<Tiered>>(() => new Tiered(), loss: "Tiered.Current");
         await StartAllAsync();
 
         foreach (var seed in _subjects.GroupBy(subject => subject.Seed))

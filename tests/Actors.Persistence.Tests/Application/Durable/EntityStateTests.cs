@@ -37,9 +37,38 @@ public sealed class EntityStateTests : NotebookTest
     }
 
     [Fact]
-    public async Task A_refusal_without_events_replays_nothing()
+    public async Task A_static_object_that_Apply_brings_into_the_state_fails_when_it_is_changed()
+    {
+        await StartAsync<StaticFromApply>();
+
+        var failure = await Assert.ThrowsAsync<EntityFailedException>(() => Book().Ask(new PayIn(5)));
+
+        Assert.Contains("all entities of StaticFromApply share Money", failure.Message);
+    }
+
+    [Fact]
+    public async Task In_production_a_refusal_undoes_what_its_handler_has_tried_on_the_state()
+    {
+        var folder = Directory.CreateTempSubdirectory("actors-refusals-");
+        Node = DiaryApp.NodeSettings(0, Ports.Free(1), folder.FullName);
+        await StartAsync();
+        await RunAsync("record a");
+
+        for (var refusals = 0; refusals < 3; refusals++)
+        {
+            await Assert.ThrowsAsync<OperationFailedException>(() => RunAsync("mutate; reject"));
+            Assert.Equal(["a"], await RunAsync());
+        }
+
+        await App.Web.StopAsync();
+        folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task After_the_first_one_a_refusal_without_events_replays_nothing()
     {
         await StartAsync<CountingPurse>();
+        await Assert.ThrowsAsync<OperationFailedException>(() => Book("bob").Ask(Look with { IsRefused = true }));
         await Book().Ask(new PayIn(1, Times: 50));
         var applied = Knobs.Applied;
 
@@ -165,6 +194,13 @@ public sealed class EntityStateTests : NotebookTest
         protected override Hidden Apply(Hidden state, object change) => new(state.Cents + ((PaidIn)change).Cents);
 
         protected override Hidden ConvertSnapshot(object? snapshot, int version) => new();
+    }
+
+    private sealed class StaticFromApply : Purse
+    {
+        private static readonly Money Default = new();
+
+        protected override Money Apply(Money state, object change) => base.Apply(Default, change);
     }
 
     /// <summary>Changes its list for a negative amount, and else replaces it.</summary>

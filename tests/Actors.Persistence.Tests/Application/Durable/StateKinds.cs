@@ -208,6 +208,21 @@ internal sealed class Sharing : IStateKind
     public string Describe() => string.Join(' ', Lines.Select(line => line.Cents));
 }
 
+[Name("kind-static-record")]
+internal sealed class Tiered : IStateKind
+{
+    public Tier Current { get; set; } = Tier.Gold;
+
+    public IStateKind With(int number) => new Tiered();
+
+    public string Describe() => $"{Current == Tier.Gold}";
+
+    internal sealed record Tier(string[] Perks)
+    {
+        public static readonly Tier Gold = new(["lounge"]);
+    }
+}
+
 [Name("kind-static")]
 internal sealed class Planned : IStateKind
 {

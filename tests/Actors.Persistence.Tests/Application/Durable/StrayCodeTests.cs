@@ -36,6 +36,20 @@ public sealed class StrayCodeTests : NotebookTest
         Assert.Empty(await RunAsync());
     }
 
+    [Theory]
+    [InlineData("timer")]
+    [InlineData("cancellation")]
+    public async Task The_exception_of_a_callback_is_logged_with_its_class_and_the_process_lives(string steps)
+    {
+        await StartAsync<Hasty>();
+
+        await RunAsync(steps);
+
+        await App.LogsAsync("has left code behind that has thrown");
+        Assert.Contains(App.Log, logged => logged.Text.Contains("Hasty", StringComparison.Ordinal));
+        Assert.Empty(await RunAsync());
+    }
+
     private sealed class Hasty(Knobs knobs) : Entity<Notes>, IHandles<Script, Notes>
     {
         protected override Notes Initial => new([]);
@@ -49,6 +63,15 @@ public sealed class StrayCodeTests : NotebookTest
             {
                 case ["for-each", .. var texts]:
                     Array.ForEach(texts, async text => await NoteAfterAsync(pause, text));
+                    break;
+                case ["timer"]:
+                    knobs.Seen.Enqueue(new Timer(_ => throw new FormatException("late"), state: null, dueTime: 1, Timeout.Infinite));
+                    break;
+                case ["cancellation"]:
+                    var source = new CancellationTokenSource();
+                    knobs.Seen.Enqueue(source);
+                    source.Token.Register(() => throw new FormatException("late"));
+                    source.CancelAfter(1);
                     break;
                 case ["forget", var text]:
                     _ = NoteAfterAsync(go, text);

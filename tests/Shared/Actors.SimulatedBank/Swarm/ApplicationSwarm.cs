@@ -16,6 +16,7 @@ public sealed class ApplicationSwarm
 
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan GatewayDrainTime = TimeSpan.FromSeconds(3);
     private static readonly string[] Ids = ["a", "b", "c", "d", "e", "f"];
 
     private readonly SimulatedCluster _cluster;
@@ -152,8 +153,11 @@ public sealed class ApplicationSwarm
         }
         catch (EntityFailedException e)
         {
+            // Without direct calls, Akka may drop an ask in a hand-off. The stop of its gateway then ends it before its timeout.
+            var wasDropped = _isMixed && node == _frontEnd && DateTime.UtcNow - start > GatewayDrainTime;
+
             // An entity fails each ask that is left in its mailbox or its stash.
-            _witness.Require(!_isOrderly || e.NotApplied, "An Orderly Stop Answers", e.Message);
+            _witness.Require(!_isOrderly || e.NotApplied || wasDropped, "An Orderly Stop Answers", e.Message);
         }
         catch (AskTimeoutException e) when (_isOrderly && !_isMixed)
         {

@@ -21,6 +21,9 @@ internal sealed class LoggedProcess(IReadOnlyList<string> commandLine, string lo
     /// <summary>More variables of its environment.</summary>
     public Dictionary<string, string> Variables { get; } = [];
 
+    /// <summary>Null for the machine's clock.</summary>
+    public WallClock? Clock { get; init; }
+
     public int Pid => _process?.Id ?? throw new InvalidOperationException("not started");
 
     public bool IsRunning => _process is { HasExited: false };
@@ -34,7 +37,8 @@ internal sealed class LoggedProcess(IReadOnlyList<string> commandLine, string lo
             throw new InvalidOperationException($"{CommandLine[^1]} runs already");
         _process?.Dispose();
         var hasShell = Needs.HasGnuTools;
-        var start = NodeProgram.StartInfo(hasShell ? [.. Shell, logFile, .. CommandLine] : CommandLine, folder);
+        string[] line = [.. Clock?.Launcher ?? [], .. CommandLine];
+        var start = NodeProgram.StartInfo(hasShell ? [.. Shell, logFile, .. line] : line, folder);
         start.RedirectStandardInput = true;
         start.RedirectStandardOutput = start.RedirectStandardError = !hasShell;
         foreach (var (name, value) in Variables)
@@ -57,6 +61,8 @@ internal sealed class LoggedProcess(IReadOnlyList<string> commandLine, string lo
             return;
         _process.Kill(withChildren);
         _process.WaitForExit();
+        if (Clock is not null)
+            WallClock.CleanUpAfter(Pid);
     }
 
     /// <summary>Waits for its end and returns the exit code.</summary>

@@ -15,7 +15,7 @@ internal class ArchivedApplication : IDisposable
     /// <param name="data">The folder in the archive that has the data of each node, and the backups.</param>
     public ArchivedApplication(
         IReadOnlyList<string> program, string folder, string data, string[] names, string settings, ITestOutputHelper output,
-        params (string Name, string Value)[] variables)
+        WallClock? clock = null, params (string Name, string Value)[] variables)
     {
         _output = output;
         var (ports, apiPorts, webPorts) = (Ports.Free(names.Length), Ports.Free(names.Length), Ports.Free(names.Length));
@@ -35,6 +35,7 @@ internal class ArchivedApplication : IDisposable
             var web = new HttpNode($"http://127.0.0.1:{webPorts[i]}/", null);
             var process = new LoggedProcess(program, Path.Combine(folder, $"{name}.log"), folder)
             {
+                Clock = clock,
                 Variables = { ["ACTORS_CONFIG"] = file, ["ASPNETCORE_URLS"] = web.Url },
             };
             foreach (var (variable, value) in variables)

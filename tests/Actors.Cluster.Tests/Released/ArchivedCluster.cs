@@ -24,6 +24,9 @@ public abstract class ArchivedCluster(string archive, ITestOutputHelper output) 
 
     protected JsonNode Expected { get; private set; } = null!;
 
+    /// <summary>The clock of the processes that start from now on. Null for today's date.</summary>
+    private protected WallClock? Clock { get; set; }
+
     /// <summary>The process that has started first.</summary>
     private protected HttpNode First => _nodes[0].Http;
 
@@ -184,7 +187,7 @@ public abstract class ArchivedCluster(string archive, ITestOutputHelper output) 
 
     private protected LoggedProcess Start(string[] command, int httpPort)
     {
-        var process = new LoggedProcess(command, _scratch.File($"{httpPort}.log"), Folder);
+        var process = new LoggedProcess(command, _scratch.File($"{httpPort}.log"), Folder) { Clock = Clock };
         _nodes.Add((process, new HttpNode($"http://127.0.0.1:{httpPort}", null)));
         process.Start();
         return process;

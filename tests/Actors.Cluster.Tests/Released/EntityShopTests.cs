@@ -5,18 +5,18 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>An application of release 0.3.0 gets the current libraries. The archive's README.txt says what its data has.</summary>
 [Collection(nameof(Undisturbed)), Gate]
+[Trait("Part", "applications")]
 public sealed class EntityShopTests(EntityShopBuild build, ITestOutputHelper output)
     : IClassFixture<EntityShopBuild>, IAsyncLifetime, IDisposable
 {
     private const string Data = "data/shop";
 
     private static readonly string[] Shelves = ["groups/shelf", "groups/replayed", "shelves/a", "shelves/b"];
-    private static readonly TimeSpan TokensAreKept = TimeSpan.FromHours(22);
-    private static readonly TimeSpan DeletedEventsAreKept = TimeSpan.FromDays(7) - TimeSpan.FromHours(1);
 
     private readonly Scratch _scratch = new();
     private string _folder = "";
     private JsonNode _expected = null!;
+    private WallClock? _clock;
 
     public async Task InitializeAsync()
     {
@@ -28,19 +28,18 @@ public sealed class EntityShopTests(EntityShopBuild build, ITestOutputHelper out
 
     public void Dispose() => _scratch.Dispose();
 
-    [Fact]
+    [SkippableFact]
     public async Task The_shop_reads_all_its_data_and_continues()
     {
-        var age = AgeOf(_expected["shop, made at"]);
+        _clock = WallClock.SoonAfter(_expected["shop, made at"], _folder);      // tokens expire after a day, deleted events after a week
         using var shop = Start(["n1", "n2", "n3"], "");
         await shop.HealthyAsync();
 
         RequireSame(_expected["shop, data"], await StateAsync(shop));
 
         // The first reply was drawn at random, and only the log has it.
-        if (age < TokensAreKept)
-            RequireSame(_expected["labels"], await ClearAndStockAsync(shop, Shelves[..2], "last", count: 1, keyLength: 90_000));
-        await RequireWorkAsync(shop, mayMissEvents: age > DeletedEventsAreKept);
+        RequireSame(_expected["labels"], await ClearAndStockAsync(shop, Shelves[..2], "last", count: 1, keyLength: 90_000));
+        await RequireWorkAsync(shop);
     }
 
     [Fact]
@@ -51,7 +50,7 @@ public sealed class EntityShopTests(EntityShopBuild build, ITestOutputHelper out
         await shop.HealthyAsync();
 
         RequireSame(_expected["shop, backup"], await StateAsync(shop));
-        await RequireWorkAsync(shop, mayMissEvents: false);
+        await RequireWorkAsync(shop);
     }
 
     private static async Task<Dictionary<string, object?>> StateAsync(ArchivedApplication shop)
@@ -75,19 +74,18 @@ public sealed class EntityShopTests(EntityShopBuild build, ITestOutputHelper out
         Task.WhenAll(shelves.Select(shelf =>
             shop.WebTextAsync("POST", $"{shelf}?once={name}-{shelf[^1]}", new { name, count, keyLength, clears = true })));
 
-    private static async Task RequireProjectionsAsync(ArchivedApplication shop, bool mayMissEvents)
+    private static async Task RequireProjectionsAsync(ArchivedApplication shop)
     {
         await BecomesAsync("""["paused", "paused"]""", () => shop.SlicesAsync("deposits", "state"));
 
-        // It gets the deleted events that were kept for it, or says that their week is over.
+        // It gets the deleted events that were kept for it.
         await shop.PostAsync("projections/deposits/resume");
         await RealCluster.UntilAsync("the sums of the deposits", async () =>
         {
             var sums = await shop.CollectionsAsync("groups/deposits");
             var hasMissed = (await shop.SlicesAsync("deposits", "hasMissedEvents")).Any(missed => (bool?)missed is true);
-            Assert.True(mayMissEvents || !hasMissed, "the projection has missed events that were kept for it");
-            var expected = hasMissed ? "54001 100021" : "254321 100021";
-            return $"{sums["ann"]} {sums["bob"]}" == expected ? sums : null;
+            Assert.False(hasMissed, "the projection has missed events that were kept for it");
+            return $"{sums["ann"]} {sums["bob"]}" == "254321 100021" ? sums : null;
         });
 
         for (var cart = 0; cart < 6; cart++)
@@ -106,12 +104,12 @@ public sealed class EntityShopTests(EntityShopBuild build, ITestOutputHelper out
     }
 
     private ArchivedApplication Start(string[] nodes, string settings) =>
-        new(build.CommandLine, _folder, Data, nodes, $"cluster = shop, {ArchivedBackups.Schedule}\n{settings}", output);
+        new(build.CommandLine, _folder, Data, nodes, $"cluster = shop, {ArchivedBackups.Schedule}\n{settings}", output, _clock);
 
-    private async Task RequireWorkAsync(ArchivedApplication shop, bool mayMissEvents)
+    private async Task RequireWorkAsync(ArchivedApplication shop)
     {
         await RequireRememberedRequestsAsync(shop);
-        await RequireProjectionsAsync(shop, mayMissEvents);
+        await RequireProjectionsAsync(shop);
         await RequireClearingAsync(shop);
         await shop.RequireAgreementAsync("shelf", "replayed", "persistence", "demand", "deposits", "shelves.s1", "shelves.s2");
 
@@ -125,7 +123,7 @@ public sealed class EntityShopTests(EntityShopBuild build, ITestOutputHelper out
         var requests = _expected["requests"]!;
         Assert.Equal(21, await DepositAsync(20, $"{requests["ann 20"]}"));          // from the snapshot
         Assert.Equal(4321, await DepositAsync(4000, $"{requests["ann 4000"]}"));    // from an event
-        Assert.Equal(54321, await DepositAsync(50000, $"{Guid.CreateVersion7()}"));
+        Assert.Equal(54321, await DepositAsync(50000, $"{Guid.CreateVersion7(_clock?.Now ?? DateTimeOffset.UtcNow)}"));
 
         async Task<long> DepositAsync(int amount, string request) =>
             (long)(await shop.WebAsync("POST", $"wallets/ann/deposit/{amount}?request={request}"))["amount"]!;

@@ -26,12 +26,22 @@ public sealed class FifthReleaseTests(ITestOutputHelper output) : ArchivedCluste
 
         RequireSame(Expected["state"], await StateAsync());
         Assert.All((await ReadAsync("status"))["groups"]!.AsArray(), group => Assert.InRange((int)group!["level"]!, 6, int.MaxValue));
-        await RequireTrafficAsync();
         await RequireWildcardHostAsync();
         await WriteAsync();
         foreach (var group in (string[])["default", "ledger", "orders.s1"])
             await BecomesAsync("true", async () => JsonNode.Parse(await PostAsync($"groups/{group}/verify", ""))!["agree"]);
         await BecomesAsync("[]", async () => (await ReadAsync("status"))["stuck"] ?? new JsonArray());
+    }
+
+    [SkippableFact, Gate]
+    public async Task In_the_month_of_the_archive_the_bytes_to_viewers_are_still_counted()
+    {
+        Clock = WallClock.SoonAfter(Expected["made at"], Folder);
+
+        await StartMembersAsync();
+
+        var traffic = (await ReadAsync("budgets"))["traffic"]!.AsArray();
+        Assert.Equal((long)Expected["traffic"]!, traffic.Sum(site => (long)site!["thisMonth"]!));
     }
 
     [Fact, Gate]
@@ -115,16 +125,6 @@ public sealed class FifthReleaseTests(ITestOutputHelper output) : ArchivedCluste
         await RealCluster.UntilAsync("the edge has the change", async () => await IsRedirectedAsync(viewer) ? "" : null);
 
         Assert.Equal("/new", await viewer.GetStringAsync("/new"));
-    }
-
-    private async Task RequireTrafficAsync()
-    {
-        // The sums cover only this month and the last one.
-        if (AgeOf(Expected["made at"]) > TimeSpan.FromDays(28))
-            return;
-
-        var traffic = (await ReadAsync("budgets"))["traffic"]!.AsArray();
-        Assert.Equal((long)Expected["traffic"]!, traffic.Sum(site => (long)site!["thisMonth"]! + (long)site["lastMonth"]!));
     }
 
     private async Task WriteAsync()

@@ -5,6 +5,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>An application that has moved from SQLite with release 0.3.0 gets the current libraries.</summary>
 [Collection(nameof(MostlyWaiting)), Gate]
+[Trait("Part", "applications")]
 public sealed class ImportedJournalTests(ImportedJournalBuild build, ITestOutputHelper output)
     : IClassFixture<ImportedJournalBuild>, IAsyncLifetime, IDisposable
 {
@@ -86,7 +87,7 @@ public sealed class ImportedJournalTests(ImportedJournalBuild build, ITestOutput
 
     private ArchivedApplication Start(string data, string stage, string settings = "") => new(
         build.CommandLine, _folder, data, ["n5"], $"cluster = moved, {ArchivedBackups.Schedule}\n{settings}", output,
-        ("STAGE", stage), ("DATABASE", Path.Combine(_folder, "data/sql/journal.db")));
+        clock: null, ("STAGE", stage), ("DATABASE", Path.Combine(_folder, "data/sql/journal.db")));
 
     private async Task RequireJournalAsync(string settings)
     {

@@ -9,7 +9,7 @@ internal sealed class ReleasedShop(
     IReadOnlyList<string> program, string folder, int count, string settings, string payments, ITestOutputHelper output)
     : ArchivedApplication(
         program, folder, "data/shop", [.. Enumerable.Range(1, count).Select(number => $"n{number}")], $"cluster = app\n{settings}", output,
-        ("SHOP_PAYMENTS", payments))
+        clock: null, ("SHOP_PAYMENTS", payments))
 {
     /// <summary>Waits until each node is ready, and has a lease from the roster of fast failover.</summary>
     public async Task ReadyAsync()

@@ -43,20 +43,27 @@ public sealed class EntityTelemetryTests : NotebookTest
     public async Task A_metric_has_the_time_and_the_outcome_of_each_type_of_entity_and_request()
     {
         await StartAsync(app => app.AddEntity<Archive>("measured"));
-        ConcurrentQueue<string> series = [];
+        ConcurrentQueue<(string Labels, TimeSpan Duration)> measured = [];
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, self) =>
         {
-            if (instrument.Name == "actors.entity.duration")
+            if (instrument is { Name: "actors.entity.duration", Unit: "s" })
                 self.EnableMeasurementEvents(instrument);
         };
-        listener.SetMeasurementEventCallback<double>((_, _, tags, _) => series.Enqueue($"{tags[0].Value} {tags[1].Value} {tags[2].Value}"));
+        listener.SetMeasurementEventCallback<double>((_, seconds, tags, _) =>
+            measured.Enqueue(($"{tags[0].Value} {tags[1].Value} {tags[2].Value}", TimeSpan.FromSeconds(seconds))));
         listener.Start();
 
-        foreach (var steps in (string[])["record a", "reject", "throw"])
-            await Record.ExceptionAsync(() => App.Get<Entities<Archive>>()["ann"].Ask(new Script(steps)));
+        foreach (var (steps, outcome) in ((string, string)[])[("record a", "ok"), ("reject", "refused"), ("throw", "failed")])
+        {
+            Knobs.Seen.Clear();
+            var call = Stopwatch.StartNew();
+            await Record.ExceptionAsync(() => App.Get<Entities<Archive>>()["ann"].Ask(new Script($"take 50; {steps}")));
 
-        Assert.All(["ok", "refused", "failed"], outcome => Assert.Contains($"measured Script {outcome}", series));
+            // A slow call is sent again, and the answer from its receipt has a short time of its own.
+            var duration = measured.Where(each => each.Labels == $"measured Script {outcome}").Max(each => each.Duration);
+            Assert.InRange(duration, (TimeSpan)Knobs.Seen.First(), call.Elapsed);
+        }
     }
 
     [Fact]

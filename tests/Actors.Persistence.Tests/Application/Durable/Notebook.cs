@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Globalization;
 using Actors.Membership;
 using Actors.Replication;
@@ -79,6 +80,14 @@ internal class Notebook(Knobs knobs, IServiceProvider services) : Entity<Notes, 
 
     private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
+    /// <summary>Returns the time that it has really taken.</summary>
+    private static async Task<TimeSpan> TakeTimeAsync(int milliseconds)
+    {
+        var clock = Stopwatch.StartNew();
+        await Task.Delay(milliseconds);
+        return clock.Elapsed;
+    }
+
     private async Task RunAsync(string[] step)
     {
         switch (step)
@@ -102,6 +111,7 @@ internal class Notebook(Knobs knobs, IServiceProvider services) : Entity<Notes, 
             case ["emit", var key, var steps]: Emit(new Errand(steps), key); break;
             case ["see", var text]: knobs.Seen.Enqueue(text); break;
             case ["wait"]: await knobs.Go.Task; break;
+            case ["take", var time]: knobs.Seen.Enqueue(await TakeTimeAsync(Number(time))); break;
             case ["leak"]: knobs.Seen.Enqueue(LeakAsync()); break;
             case ["times", var count, var steps]:
                 for (var i = 0; i < Number(count); i++)

@@ -8,7 +8,7 @@ public class ChainTests(ITestOutputHelper output)
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(4);       // by then the others work without a paused member
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(20);     // the directory is down for much longer than every time-out of the chain
 
-    [Fact, Gate]
+    [LongFact]
     public Task Kill_9_of_the_head_loses_nothing_and_its_machine_comes_back_as_the_tail() =>
         RunAsync((cluster, work) => KillAndRestartAsync(cluster, work, place: 0));
 

@@ -4,12 +4,11 @@ using System.Globalization;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Everything that a new user does: one command starts the cluster, another loads a real file, and the primary is killed in the middle.</summary>
-[Gate]
 public class EndToEndTests(ITestOutputHelper output)
 {
     private const long LoadedBeforeKill = 20_000;
 
-    [SkippableFact]
+    [LongFact]
     public async Task Every_acknowledged_line_of_a_real_file_survives_kill_9_of_the_primary_and_a_restart()
     {
         Needs.Words();

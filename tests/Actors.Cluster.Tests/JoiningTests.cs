@@ -4,7 +4,6 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>After any kind of restart, all nodes end in one Akka cluster. The tests read that from Akka's log.</summary>
 [Collection(nameof(MostlyWaiting))]
-[Gate]
 public partial class JoiningTests(ITestOutputHelper output)
 {
     /// <summary>Longer than the first node of a new cluster waits for an answer (2 s) before it founds the cluster alone.</summary>
@@ -36,7 +35,7 @@ public partial class JoiningTests(ITestOutputHelper output)
         await cluster.WholeAsync();
     });
 
-    [Fact]
+    [LongFact]
     public Task All_nodes_restart_and_found_one_cluster() => WithJoinedAsync(async cluster =>
     {
         Parallel.ForEach(cluster.Nodes, node => node.Kill());

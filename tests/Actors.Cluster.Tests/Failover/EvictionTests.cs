@@ -9,7 +9,7 @@ namespace Actors.Cluster.Tests.Failover;
 [Trait("Part", "failover")]
 public sealed class EvictionTests(ITestOutputHelper output)
 {
-    [SkippableFact, Gate]
+    [LongFact]
     public Task A_frozen_member_is_evicted_and_its_entities_stay_linearizable() => AccountsCluster.WithAsync(output, new(), async cluster =>
     {
         await FreezeAndThawAsync(cluster, cluster.Oldest);

@@ -14,14 +14,13 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Applications without a name or a disk, beside plain processes of <c>actors node</c>.</summary>
-[Gate]
 public sealed class ClientNodeTests(ITestOutputHelper output)
 {
     private const string Groups = "actors { groups.ledger.protocol = chain, keyspaces.orders.shards = 3 }";
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    [Fact]
+    [LongFact]
     public Task A_client_node_waits_for_its_cluster_and_then_uses_every_kind_of_group() =>
         SeededCluster.WithAsync(output, Groups, async cluster =>
     {

@@ -8,14 +8,13 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>Nodes that find each other by seeds, as processes.</summary>
 [Collection(nameof(MostlyWaiting))]
-[Gate]
 public sealed class SeedsTests(ITestOutputHelper output)
 {
     private const string Small = "actors.keyspaces.orders.shards = 2";
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
-    [Fact]
+    [LongFact]
     public Task A_new_node_takes_the_copies_of_a_decommissioned_one() => SeededCluster.WithAsync(output, Small, async cluster =>
     {
         var first = await cluster.StartAsync("n3", "n2", "n1");

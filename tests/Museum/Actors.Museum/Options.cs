@@ -6,6 +6,10 @@ namespace Actors.Museum;
 /// <summary>The arguments.</summary>
 internal sealed record Options(long Seeds, IReadOnlyList<string> Only, TimeSpan Limit, int Parallel, bool IsAfresh, bool Records)
 {
+    public string? Protocol { get; private init; }
+
+    public string? Except { get; private init; }
+
     public static Options? Parse(string[] args, out string error)
     {
         var options = new Options(
@@ -25,18 +29,31 @@ internal sealed record Options(long Seeds, IReadOnlyList<string> Only, TimeSpan 
                 case "--only" when value.Length > 0:
                     options = options with { Only = [.. options.Only, value] };
                     break;
+                case "--protocol" when value.Length > 0:
+                    options = options with { Protocol = value };
+                    break;
+                case "--except" when value.Length > 0:
+                    options = options with { Except = value };
+                    break;
                 case "--parallel" when int.TryParse(value, CultureInfo.InvariantCulture, out var processes) && processes > 0:
                     options = options with { Parallel = processes };
                     break;
                 default:
                     error = $"{args[i]} {value}: the options are --afresh, --record, --only (the name of a mistake; may be repeated), "
-                        + "and --seeds, --parallel and --limit (numbers above 0)";
+                        + "--protocol and --except (the name of a protocol), and --seeds, --parallel and --limit (numbers above 0)";
                     return null;
             }
         }
 
         error = "";
         return options;
+    }
+
+    public bool Chooses(Exhibit exhibit)
+    {
+        var isNamed = Only.Count == 0 || Only.Contains(exhibit.Name);
+        var hasProtocol = Protocol is null || exhibit.Protocol == Protocol;
+        return isNamed && hasProtocol && exhibit.Protocol != Except;
     }
 
     /// <summary>The folder with the source, wherever the program was started.</summary>

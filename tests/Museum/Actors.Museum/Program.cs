@@ -18,11 +18,18 @@ if (options.Only.FirstOrDefault(name => !File.Exists(Path.Combine(mistakes, $"{n
     return 2;
 }
 
-using var workshop = new Workshop();
+using var workshop = new Workshop(Options.Repository());
 List<Exhibit> all;
 try
 {
-    workshop.Build(Options.Repository(), all = Exhibit.In(mistakes));
+    all = Exhibit.In(mistakes);
+    if (!all.Exists(options.Chooses))
+    {
+        Console.Error.WriteLine("the options choose no mistake: tests/Museum/README.md lists the mistakes with their protocols");
+        return 2;
+    }
+
+    workshop.Build(all);
 }
 catch (FormatException misfit)
 {
@@ -37,7 +44,7 @@ var seeds = options.IsAfresh ? [] : recorded.ToDictionary(each => each.Key, each
 var runners = Enumerable.Range(0, options.Parallel).Select(_ => new Runner(workshop.Program, options.Limit)).ToList();
 Console.WriteLine(Catalogue.Head);
 var results = await new Search(seeds, options.Seeds, Console.Out).RunAsync(
-    all.FindAll(exhibit => options.Only.Count == 0 || options.Only.Contains(exhibit.Name)),
+    all.FindAll(options.Chooses),
     runners.Select(runner => (Func<Job, Task<Finding>>)runner.RunAsync));
 runners.ForEach(runner => runner.Dispose());
 

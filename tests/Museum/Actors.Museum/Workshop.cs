@@ -1,9 +1,10 @@
 using System.Diagnostics;
+using System.Text;
 
 namespace Actors.Museum;
 
-/// <summary>A copy of the source in a temporary folder, with all mistakes in it.</summary>
-internal sealed class Workshop : IDisposable
+/// <summary>A copy of the source with all mistakes in it. It stays in <c>artifacts</c>, so a later build compiles only changes.</summary>
+internal sealed class Workshop(string repository) : IDisposable
 {
     private const string Project = "tests/Museum/Actors.Museum.Runner";
 
@@ -14,28 +15,22 @@ internal sealed class Workshop : IDisposable
     [
         "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false", "-p:GenerateDocumentationFile=false", "-p:Nullable=annotations",
         "-p:DebugType=none", "-p:EmbedAllSources=false",
+        "-p:EnableSourceControlManagerQueries=false",       // the version would change with each commit
     ];
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("museum-").FullName;
+    private readonly string _folder = Directory.CreateDirectory(Path.Combine(repository, "artifacts", "museum")).FullName;
+    private FileStream? _lock;
 
     /// <summary>The program that runs seeds, after <see cref="Build"/>.</summary>
-    public string Program => Path.Combine(_folder, "out", "Actors.Museum.Runner.dll");
+    public string Program => Path.Combine(_folder, Project, "bin/Release/net10.0/Actors.Museum.Runner.dll");
 
     /// <summary>Copies the source, puts the mistakes in, and builds it.</summary>
     /// <exception cref="FormatException">A mistake does not fit the source, or the copy does not compile.</exception>
-    public void Build(string repository, IEnumerable<Exhibit> exhibits)
+    public void Build(IEnumerable<Exhibit> exhibits)
     {
-        var folders = Copied.SelectMany(folder => Sources.FilesIn(Path.Combine(repository, folder)));
-        foreach (var file in Directory.EnumerateFiles(repository, "Directory.*.props").Concat(folders))
-        {
-            var copy = Path.Combine(_folder, Path.GetRelativePath(repository, file));
-            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
-            File.Copy(file, copy);
-        }
-
-        foreach (var (path, text) in SwitchedFile.Of(Sources.In(Path.Combine(_folder, "src")), exhibits))
-            File.WriteAllText(path, text);
-        string[] arguments = ["build", Project, "-c", "Release", "-o", "out", "-v", "q", "-nologo", "-clp:ErrorsOnly", "-nodeReuse:false"];
+        _lock = WaitForOtherRuns();
+        Copy(SwitchedFile.Of(Sources.In(Path.Combine(repository, "src")), exhibits));
+        string[] arguments = ["build", Project, "-c", "Release", "-v", "q", "-nologo", "-clp:ErrorsOnly", "-nodeReuse:false"];
         using var build = Process.Start(new ProcessStartInfo("dotnet", [.. arguments, .. Unchecked])
         {
             WorkingDirectory = _folder,
@@ -47,5 +42,44 @@ internal sealed class Workshop : IDisposable
             throw new FormatException($"the source with the mistakes does not compile:\n{output}");
     }
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => _lock?.Dispose();
+
+    private FileStream WaitForOtherRuns()
+    {
+        for (var attempt = 0; ; attempt++)
+        {
+            try
+            {
+                return new FileStream($"{_folder}.lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+            }
+            catch (IOException e)
+            {
+                if (attempt == 0)
+                    Console.Error.WriteLine($"waiting for another run of the museum: {e.Message}");
+                Thread.Sleep(TimeSpan.FromSeconds(1));
+            }
+        }
+    }
+
+    /// <summary>Writes only the files that differ, because MSBuild compiles by the time of their last write.</summary>
+    /// <param name="switched">The files with mistakes, by the path of their original.</param>
+    private void Copy(Dictionary<string, string> switched)
+    {
+        var outdated = Sources.FilesIn(_folder).ToHashSet();
+        var folders = Copied.SelectMany(folder => Sources.FilesIn(Path.GetFullPath(folder, repository)));
+        foreach (var file in Directory.EnumerateFiles(repository, "Directory.*.props").Concat(folders))
+        {
+            var copy = Path.Combine(_folder, Path.GetRelativePath(repository, file));
+            var content = switched.TryGetValue(file, out var text) ? Encoding.UTF8.GetBytes(text) : File.ReadAllBytes(file);
+            var exists = outdated.Remove(copy);
+            if (exists && File.ReadAllBytes(copy).SequenceEqual(content))
+                continue;
+
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.WriteAllBytes(copy, content);
+        }
+
+        foreach (var file in outdated)
+            File.Delete(file);
+    }
 }

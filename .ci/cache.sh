@@ -39,9 +39,9 @@ without() { grep -vP "  (?:$1)\$"; }
 hash_of_inputs() { without "$1" <"$scratch/files" | cat - "$scratch/machine" | sha256sum | cut -c 1-32; }
 
 # cached_step UNREAD NAME COMMAND...: a step, unless it was green with the same inputs.
-# Each file is an input unless its path fits the pattern UNREAD. So a forgotten file costs time, and hides no failure.
+# Each file is an input unless its path fits the pattern UNREAD. A test that reads such a file fails: see GateInputs.cs.
 cached_step() {
-  local unread=$1 name=$2 entry
+  local unread=$1 name=$2 entry unread_files
   shift
   entry=$cache/green/${name//[^[:alnum:].]/-}-$(hash_of_inputs "$unread")
   if [ "$skips_nothing" != true ] && [ -s "$entry" ]; then
@@ -51,7 +51,9 @@ cached_step() {
   fi
 
   rm -f "$entry"
-  step "$@" || return
+  unread_files=$(mktemp -p "$scratch")
+  grep -oP "  \K(?:$unread)\$" "$scratch/times" >"$unread_files"
+  ACTORS_UNREAD_FILES=$unread_files step "$@" || return
   if cmp -s <(without "$unread" <"$scratch/times") <(change_times | without "$unread"); then
     echo "$step_passed" >"$entry"
   else
@@ -59,26 +61,15 @@ cached_step() {
   fi
 }
 
-# The version counts commits, so each commit would compile all again. The last build's commit stays while src is the same.
-commit_of_version() {
-  local hash commit
-  if [ -s "$cache/version" ] && read -r hash commit <"$cache/version"; then
-    [ "$hash" = "$1" ] && git cat-file -e "$commit" && echo "$commit" && return
-  fi
-  git rev-parse HEAD
-}
-
 # Compiles what has changed, or was last compiled without analyzers.
+# The version counts commits, so each commit would compile all again. So the commit of the last full build stays.
 build_with_analyzers() {
-  local hash commit rebuild=()
-  if [ "$skips_nothing" = true ] || [ ! -f "$cache/built" ]; then
+  local rebuild=()
+  if [ "$skips_nothing" = true ] || [ ! -f "$cache/built" ] || ! git cat-file -e "$(cat "$cache/commit" 2>&1)" 2>/dev/null; then
     rebuild=(--no-incremental)
-    rm -f "$cache/version"
+    git rev-parse HEAD >"$cache/commit"
   fi
 
-  hash=$(hash_of_inputs '(?!src/|Directory\.).*')
-  commit=$(commit_of_version "$hash")
-  echo "$hash $commit" >"$cache/version"
   touch --reference "$scratch/looked" "$cache/built"
-  build -p:RunAnalyzers=true -p:SourceRevisionId="$commit" "${rebuild[@]}"
+  build -p:RunAnalyzers=true -p:SourceRevisionId="$(<"$cache/commit")" "${rebuild[@]}"
 }

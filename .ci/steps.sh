@@ -6,8 +6,9 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
 skips_nothing=${CI:-false}
 export CI=true
 
-# The SDK's programs end before profiles of their running code repay their cost. Nodes and tests switch them off themselves.
-export DOTNET_TieredPGO=0
+# The SDK's programs end before profiles repay their cost, or the optimization of a method with under 3,000 calls (hexadecimal BB8).
+# Nodes and tests have these settings themselves.
+export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=BB8
 
 # Steps run side by side, so their results are collected in files.
 scratch=$(mktemp -d) || exit 1
@@ -19,8 +20,6 @@ sum() { grep -aoE "$1: +[0-9]+, (Passed|Skipped|Total)" "$2" | awk '{ sum += $2 
 
 # record NAME SECONDS PASSED FAILED
 record() { printf '%s\t%d\t%d\t%d\n' "$@" >>"$scratch/results"; }
-
-forget_passed() { awk -F '\t' -v OFS='\t' '{ $3 = 0; print }' "$scratch/results" >"$scratch/rest" && mv "$scratch"/{rest,results}; }
 
 # step NAME COMMAND...: runs the command, and counts its tests. A step that fails without a failed test counts as one failure.
 step() {
@@ -38,21 +37,34 @@ step() {
   return 1
 }
 
-# side_by_side FUNCTION ARGUMENT...: calls the function with each argument, one call for each core at a time. It fails if a step has failed.
-side_by_side() {
-  local function=$1 argument
-  shift
-  for argument; do
-    while [ "$(jobs -pr | wc -l)" -ge "$(nproc)" ]; do wait -n; done
-    touch "$scratch/running-$argument"
-    { "$function" "$argument"; rm "$scratch/running-$argument"; } &
-  done
+# in_background NAME COMMAND...
+in_background() {
+  touch "$scratch/running-$1"
+  { "${@:2}"; rm "$scratch/running-$1"; } &
+  started+=("$1")
+}
+started=()
+
+# Waits for the commands in the background. It fails if a step has failed.
+wait_for_all() {
+  local name
   wait
-  for argument; do
-    [ ! -f "$scratch/running-$argument" ] || step "$argument has ended without a result" false
+  for name in "${started[@]}"; do
+    [ ! -f "$scratch/running-$name" ] || step "$name has ended without a result" false
   done
   [ ! -s "$scratch/failures" ]
 }
+
+# side_by_side FUNCTION ARGUMENT...: calls the function with each argument, one call for each core at a time. It fails if a step has failed.
+# Its subshell counts and waits for only its own commands.
+side_by_side() (
+  started=()
+  for argument in "${@:2}"; do
+    while [ "$(jobs -pr | wc -l)" -ge "$(nproc)" ]; do wait -n; done
+    in_background "$argument" "$1" "$argument"
+  done
+  wait_for_all
+)
 
 # The logs of a failed test are long, so the end of the output repeats each name and error.
 finish() {
@@ -71,8 +83,7 @@ require_parts() {
   done
 }
 
-# The compiler keeps most of what it allocates, so it collects only after each 256 MB.
-build() { DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x10000000 dotnet build Actors.sln --nologo -v minimal "$@"; }
+build() { dotnet build Actors.sln --nologo -v minimal -p:TunesCompiler=true "$@"; }
 
 # tests ARGUMENT...: dotnet test. It also fails when no test ran, and when a test was skipped.
 tests() {
@@ -85,19 +96,19 @@ tests() {
 
 # museum ARGUMENT...: each known mistake counts as a test.
 museum() {
-  dotnet run -c Release --project tests/Museum/Actors.Museum -- "$@" 2>&1 | awk '
+  dotnet tests/Museum/Actors.Museum/bin/Debug/net10.0/Actors.Museum.dll "$@" 2>&1 | awk '
     { print; fflush() }
     /^[0-9]+ mistakes caught, [0-9]+ not caught/ { print "Failed: " $4 ", Passed: " $1 ", Total: " $1 + $4 }'
 }
 
 # What the tests need besides the .NET SDK: a file of real words, network namespaces, a proxy, a browser, a DNS client,
 # the tools in the manual, another signer of URLs, promtool for the alarms, a server of ACME, PostgreSQL, MariaDB,
-# and npm for the checks of JavaScript.
+# a clock that can be set back, and npm for the checks of JavaScript.
 install_tools() {
   local needs=() tool
   [ -f /usr/share/dict/american-english ] || needs+=(wamerican)
   for tool in ip:iproute2 nginx:nginx chromium:chromium dig:bind9-dnsutils curl:curl openssl:openssl aws:awscli promtool:prometheus npm:npm \
-    pebble:pebble pg_ctlcluster:postgresql mariadb-install-db:mariadb-server-core; do
+    pebble:pebble faketime:faketime pg_ctlcluster:postgresql mariadb-install-db:mariadb-server-core; do
     command -v "${tool%:*}" >/dev/null || needs+=("${tool#*:}")
   done
   if [ ${#needs[@]} -gt 0 ]; then

@@ -35,11 +35,11 @@ public partial class AlarmTests(ITestOutputHelper output)
     public async Task Alarms_fire_at_the_first_event_and_at_their_limits()
     {
         Needs.Promtool();
-        var tests = Path.Combine(SourceTree.Root, "tests", "Actors.Cluster.Tests", "alarms.test.yml");
+        var tests = ManualPage.FileOf("tests/Actors.Cluster.Tests/alarms.test.yml");
         await NodeProgram.RunAsync(["promtool", "test", "rules", tests], Path.GetTempPath()).SucceedsAsync();
     }
 
-    [Fact]
+    [Fact, Trait("Part", "manual")]
     public Task Nodes_export_every_series_of_the_alarms_before_its_first_event() => RealCluster.WithAsync(
         output,
         async cluster =>
@@ -57,7 +57,7 @@ public partial class AlarmTests(ITestOutputHelper output)
             }
 
             Assert.Matches("""(?m)^actors_broadcast_missed_total\{[^}]*group="news"[^}]*\} 0""", scrape);
-            var manual = await File.ReadAllTextAsync(Path.Combine(SourceTree.Root, "docs", "reference", "http-api.md"));
+            var manual = ManualPage.Read("docs/reference/http-api.md");
             var problems = ProblemCode().Matches(manual);
             Assert.True(problems.Count > 20, $"the manual lists {problems.Count} codes of problems");
             Assert.All(problems, problem => Assert.Matches($$"""(?m)^actors_http_problems_total\{[^}]*code="{{problem.Groups[1].Value}}"[^}]*\} \d""", scrape));

@@ -10,6 +10,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>Uses only the packages, without anything else of this project, like a user.</summary>
 [Gate]
+[Trait("Part", "manual")]
 public sealed partial class PackageTests(PackageTests.Packages packages, ITestOutputHelper output) : IClassFixture<PackageTests.Packages>, IDisposable
 {
     // Without these options, build servers would stay and keep the pipes of the finished build open.

@@ -39,7 +39,7 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
     public async Task Nine_members_with_many_regions_fit_into_the_window_and_the_page_opens_on_the_journal()
     {
         var page = await OpenAsync("none");
-        var events = await File.ReadAllTextAsync(Path.Combine(SourceTree.Root, "tests", "Actors.Cluster.Tests", "nine-members.js"));
+        var events = await File.ReadAllTextAsync(ManualPage.FileOf("tests/Actors.Cluster.Tests/nine-members.js"));
         var body = await page.EvaluateAsync<string>(events);
         await page.RouteAsync("**/v1/live", route => route.FulfillAsync(new() { ContentType = "text/event-stream", Body = body }));
 

@@ -11,6 +11,9 @@ internal static class Program
 
     private static async Task<int> Main(string[] args)
     {
+        if (args is not ["client" or "counting", ..])
+            SourceTree.RequireApplicationCode();
+
         switch (args)
         {
             case ["client", .. var addresses]:

@@ -8,6 +8,7 @@ namespace Actors.Persistence.Tests;
 
 /// <summary>Compiles the C# in the manual. The test is in this project because the project references the packages that the snippets use.</summary>
 /// <remarks>A snippet with using directives must compile by itself. Any other snippet gets the usual namespaces, the types of its page, and the names in <see cref="Given"/>.</remarks>
+[Trait("Part", "manual")]
 public sealed partial class SnippetTests
 {
     private const string Implicit =

@@ -4,55 +4,95 @@ namespace Actors.Cluster.Tests;
 [Collection(nameof(MostlyWaiting)), Gate]
 public sealed class GateTests
 {
-    private const string Everything = "build checks format museum One Two";
-    private const string Green = "23 passed, 0 failed";
+    private const string Everything = "applications build checks format manual museum museum-applications One Two";
+    private const string Green = "56 passed, 0 failed";
 
     [SkippableTheory]
-    [InlineData("format", "format", "0 passed, 1 failed")]
+    [InlineData("format", "build format", "0 passed, 1 failed")]
     [InlineData("build", "build format", "0 passed, 1 failed")]
     [InlineData("checks", "build checks format", "10 passed, 1 failed")]
     public async Task A_cheap_check_stops_the_run(string failing, string calls, string summary)
     {
         using var checkout = new SmallCheckout();
-        checkout.Write("src/Library.cs", $"{failing} fails");
+        checkout.Write("src/Library/Code.cs", $"{failing} fails");
 
         Assert.Equal((calls, summary), await checkout.RunAsync());
     }
 
     [SkippableFact]
-    public async Task After_a_fix_in_one_test_only_the_checks_and_its_project_run_although_the_fix_is_committed()
+    public async Task After_a_fix_in_one_test_only_its_project_and_the_steps_that_read_all_files_run_although_it_is_committed()
     {
         using var checkout = new SmallCheckout();
-        checkout.Write("tests/Two.Tests/Tests.cs", "Two fails");
-        Assert.Equal((Everything, "23 passed, 1 failed"), await checkout.RunAsync());
-        Assert.Equal(("build Two", "23 passed, 1 failed"), await checkout.RunAsync());
+        checkout.Write("tests/Two.Tests/Code.cs", "Two fails");
+        Assert.Equal((Everything, "56 passed, 1 failed"), await checkout.RunAsync());
+        Assert.Equal(("build Two", "56 passed, 1 failed"), await checkout.RunAsync());
         var buildBeforeCommit = checkout.LastBuild;
 
-        checkout.Write("tests/Two.Tests/Tests.cs", "fixed");
+        checkout.Write("tests/Two.Tests/Code.cs", "fixed");
         checkout.Commit();
 
-        Assert.Equal(("build checks format Two", Green), await checkout.RunAsync());
+        Assert.Equal(("build checks format manual Two", Green), await checkout.RunAsync());
         Assert.Equal(buildBeforeCommit, checkout.LastBuild);
         Assert.DoesNotContain("--no-incremental", checkout.LastBuild, StringComparison.Ordinal);
     }
 
     [SkippableTheory]
     [InlineData("git add --all", "build")]
-    [InlineData("echo >>src/Library.cs", Everything)]
-    [InlineData("rm src/Library.cs", Everything)]
-    [InlineData("chmod +x src/Library.cs", Everything)]
+    [InlineData("echo >>src/Library/Code.cs", Everything)]
+    [InlineData("rm src/Library/Code.cs", Everything)]
+    [InlineData("chmod +x src/Library/Code.cs", Everything)]
     [InlineData("echo >new.conf", Everything)]
     [InlineData("export ACTORS_ALL_PAGES=1", Everything)]
     [InlineData("touch --date '25 hours ago' artifacts/gate/green/*", Everything)]
-    [InlineData("echo >>docs/page.md", "build checks format One Two")]
-    [InlineData("echo >tests/One.Tests/approved.txt", "build checks format One Two")]
+    [InlineData("echo >>src/Unused/Unused.csproj", Everything)]
+    [InlineData("echo >>docs/page.md", "build checks manual")]
+    [InlineData("echo >src/Library/README.md", "build checks manual")]
+    [InlineData("echo >docs/shown.md", "build checks manual Two")]
+    [InlineData("echo >>src/Tool/Code.cs", "build checks format manual Two")]
+    [InlineData("echo >>src/Unused/Code.cs", "build checks format manual")]
+    [InlineData("echo >src/Unused/linked.txt", "build checks format manual Two")]
+    [InlineData("echo >>src/Actors.Application/Code.cs", "applications build checks format manual museum-applications")]
+    [InlineData("echo >tests/One.Tests/approved.txt", "applications build checks format manual One")]
     public async Task A_step_runs_again_exactly_when_it_may_have_read_the_change(string change, string calls)
     {
         using var checkout = new SmallCheckout();
-        checkout.Write("src/Untracked.cs", "");
+        checkout.Write("src/Library/Untracked.cs", "");
         await checkout.RunAsync();
 
         Assert.Equal((calls, Green), await checkout.RunAsync($"{change}; .ci/run"));
+    }
+
+    [SkippableFact]
+    public async Task The_last_step_of_a_project_leaves_out_only_the_parts_that_have_their_own_step()
+    {
+        using var checkout = new SmallCheckout();
+
+        await checkout.RunAsync();
+
+        Assert.Equal(["Tier!=Long&Part!=checks&Part!=manual&Part!=applications"], checkout.Last("One", "filter"));
+        Assert.Equal(["Tier!=Long"], checkout.Last("Two", "filter"));
+    }
+
+    [SkippableFact]
+    public async Task A_test_that_reads_a_file_outside_the_inputs_of_its_step_fails()
+    {
+        using var checkout = new SmallCheckout();
+        await checkout.RunAsync();
+        var unread = checkout.Last("Two", "unread");
+
+        Assert.All(["src/Tool", "src/Library/Code.cs", "docs/shown.md"], path => GateInputs.Require(path, unread));
+        Assert.All(
+            [".", "src", "src/Unused/", "docs/page.md", "tests/One.Tests/Code.cs"],
+            path => Assert.Throws<InvalidOperationException>(() => GateInputs.Require(path, unread)));
+    }
+
+    [SkippableFact]
+    public async Task A_failure_of_the_museum_beside_the_tests_fails_the_run()
+    {
+        using var checkout = new SmallCheckout();
+        checkout.Write("src/Library/Code.cs", "museum fails");
+
+        Assert.Equal((Everything, "56 passed, 1 failed"), await checkout.RunAsync());
     }
 
     [SkippableFact]
@@ -72,7 +112,7 @@ public sealed class GateTests
         checkout.Write("docs/page.md", "Two edits");
         await checkout.RunAsync(".ci/run Two.Tests");
 
-        checkout.Write("src/Library.cs", "");
+        checkout.Write("src/Library/Code.cs", "");
 
         Assert.Equal(("build Two", "10 passed, 0 failed"), await checkout.RunAsync(".ci/run Two.Tests"));
     }
@@ -83,15 +123,15 @@ public sealed class GateTests
         using var checkout = new SmallCheckout();
         await checkout.RunAsync(".ci/run checks");
 
-        await checkout.RunAsync("echo >>src/Library.cs; touch --date 2001-01-01 src/Library.cs; .ci/run checks");
+        await checkout.RunAsync("echo >>src/Library/Code.cs; touch --date 2001-01-01 src/Library/Code.cs; .ci/run checks");
 
-        Assert.NotEqual(2001, File.GetLastWriteTime(checkout.PathOf("src/Library.cs")).Year);
+        Assert.NotEqual(2001, File.GetLastWriteTime(checkout.PathOf("src/Library/Code.cs")).Year);
     }
 
     [SkippableTheory]
     [InlineData("checks", "build checks format", 10)]
-    [InlineData("tests", "build One Two", 20)]
-    [InlineData("museum", "museum", 3)]
+    [InlineData("tests", "applications build checks manual One Two", 50)]
+    [InlineData("museum", "build museum museum-applications", 6)]
     public async Task An_argument_chooses_a_part(string part, string calls, int passed)
     {
         using var checkout = new SmallCheckout();

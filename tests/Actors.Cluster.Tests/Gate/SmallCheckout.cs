@@ -9,20 +9,23 @@ internal sealed class SmallCheckout : IDisposable
         case "$(basename "$0") $*" in
           'lint csharp') call=format ;;
           'dotnet build'*) call=build; echo "$*" >../build ;;
-          'dotnet test'*Part=checks) call=checks ;;
-          'dotnet test'*) call=$(basename "$3" .Tests) ;;
-          'dotnet run'*) call=museum ;;
+          'dotnet tests/Museum/'*'--protocol application'*) call=museum-applications ;;
+          'dotnet tests/Museum/'*) call=museum ;;
+          'dotnet test '*Part=*) call=${4#*Part=} ;;
+          'dotnet test '*) call=$(basename "$2" .Tests.dll); echo "$4" >"../$call.filter"; cp "$ACTORS_UNREAD_FILES" "../$call.unread" ;;
           *) exit 0 ;;
         esac
         echo "$call" >>../calls
-        if grep -rqs "$call edits" src docs tests; then echo >>src/Library.cs; fi
-        failed=$(grep -rs "$call fails" src docs tests | wc -l)
+        if grep -rqs "$call edits" src docs tests; then echo >>src/Library/Code.cs; fi
+        failed=$(grep -rsx "$call fails" src docs tests | wc -l)
         case $call in
-          checks | One | Two) echo "Failed: $failed, Passed: 10, Skipped: 0, Total: 10" ;;
-          museum) echo "3 mistakes caught, $failed not caught" ;;
+          checks | manual | applications | One | Two) echo "Failed: $failed, Passed: 10, Skipped: 0, Total: 10" ;;
+          museum*) echo "3 mistakes caught, $failed not caught" ;;
         esac
         exit "$failed"
         """;
+
+    private static readonly string[] Parts = ["checks", "manual", "applications"];
 
     private readonly Scratch _scratch = new();
 
@@ -30,22 +33,31 @@ internal sealed class SmallCheckout : IDisposable
     {
         Needs.GnuTools();
         Needs.RequireOnLinux(Needs.OnPath("git"), "git");
-        foreach (var file in (string[])[".ci/run", ".ci/steps.sh", ".ci/cache.sh", ".gitignore"])
-            Write(file, File.ReadAllText(Path.Combine(SourceTree.Root, file)));
+        foreach (var file in (string[])[".ci/run", ".ci/steps.sh", ".ci/cache.sh", ".ci/unread", ".gitignore"])
+            Write(file, ManualPage.Read(file));
         string[] tools = [".ci/lint", ".ci/left-out", "../tools/dotnet", "../tools/apt-get", "../tools/dpkg-query", "../tools/node"];
         foreach (var tool in tools)
             Write(tool, Tool);
-        SystemTool.Run(["chmod", "+x", .. tools.Append(".ci/run").Select(PathOf)]);
-        Write("src/Library.cs", "");
+        SystemTool.Run(["chmod", "+x", .. tools.Concat([".ci/run", ".ci/unread"]).Select(PathOf)]);
+        WriteProject("src/Library");
+        WriteProject("src/Tool", "../Library/Library.csproj");
+        WriteProject("src/Unused");
+        WriteProject("src/Actors.Application", "../Library/Library.csproj");
+        WriteProject("tests/Museum/Actors.Museum.Runner", "../../../src/Actors.Application/Actors.Application.csproj");
+        WriteProject("tests/One.Tests", "../../src/Actors.Application/Actors.Application.csproj");
+        WriteProject("tests/Two.Tests", "../../src/Tool/Tool.csproj;../../src/Unused/*.txt", "../../docs/shown.md");
         Write("docs/page.md", "");
-        Write("tests/One.Tests/Tests.cs", """[Trait("Part", "checks")]""");
-        Write("tests/Two.Tests/Tests.cs", "");
+        Write("tests/One.Tests/Code.cs", string.Join('\n', Parts.Select(part => $"""[Trait("Part", "{part}")]""")));
         Git("init", "--quiet");
         Commit();
     }
 
     /// <summary>The arguments of the last build.</summary>
     public string LastBuild => File.ReadAllText(_scratch.File("build"));
+
+    /// <summary>The filter of a project's last step, or the files that this step must not read.</summary>
+    /// <param name="kind">"filter" or "unread".</param>
+    public string[] Last(string project, string kind) => File.ReadAllLines(_scratch.File($"{project}.{kind}"));
 
     public string PathOf(string file) => Path.GetFullPath(file, _scratch.File("checkout"));
 
@@ -75,6 +87,12 @@ internal sealed class SmallCheckout : IDisposable
     }
 
     public void Dispose() => _scratch.Dispose();
+
+    private void WriteProject(string folder, params string[] includes)
+    {
+        Write($"{folder}/{Path.GetFileName(folder)}.csproj", string.Concat(includes.Select(path => $"<Item Include=\"{path}\" />\n")));
+        Write($"{folder}/Code.cs", "");
+    }
 
     private void Git(params string[] arguments) => SystemTool.Run(["git", "-C", PathOf("."), .. arguments]);
 }

@@ -34,7 +34,7 @@ internal sealed class ReaderShell : IDisposable
             var start = UntilReady($"setsid setpriv --pdeathsig TERM env --default-signal=INT {line}");
             line = $"[ -z $! ] || {{ kill -INT -$! && wait $!; }} && {{ {start}; }}";
         }
-        else if (line.Split(' ') is ["actors", "up", ..])
+        else if (line.Split(' ') is ["actors", "up", ..] or ["dotnet", "run", .., "--", "up"])
         {
             Close();
             (_shell, HasCluster) = (Open(), true);
@@ -75,7 +75,9 @@ internal sealed class ReaderShell : IDisposable
         shell.StandardInput.WriteLine(_setup ?? $$"""
             ln -sf '{{SourceTree.Root}}'/{src,tests,config,docs} .
             actors() { command {{string.Join(' ', NodeProgram.Built.Select(word => $"'{word}'"))}} "$@"; }
-            dotnet() { command '{{NodeProgram.DotNet}}' exec "$3/bin/{{SourceTree.Configuration}}"/*/"${3##*/}.dll"; }      # dotnet run --project FOLDER, without the build
+            # dotnet run --project FOLDER -- ARGUMENT..., without the build
+            dotnet() { command '{{NodeProgram.DotNet}}' exec "$3/bin/{{SourceTree.Configuration}}"/*/"${3##*/}.dll" "${@:5}"; }
+            shopt -s expand_aliases
             """);
         return shell;
     }

@@ -12,12 +12,25 @@ public sealed partial class ShownCommandsTests(ITestOutputHelper output)
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>The first pages of replication, sharding and the delivery network; <c>CartsTests</c> has that of persistence. With <c>ACTORS_ALL_PAGES=1</c>, all pages that show commands.</summary>
+    /// <summary>The first pages of sharding and the CDN; <c>CartsTests</c> has that of persistence. With <c>ACTORS_ALL_PAGES=1</c>, all pages that show commands.</summary>
     public static TheoryData<string> Pages => Environment.GetEnvironmentVariable("ACTORS_ALL_PAGES") == "1"
-        ? ["README.md", .. Directory.GetFiles(Path.Combine(SourceTree.Root, "docs"), "*.md", SearchOption.AllDirectories)
+        ? [.. Directory.GetFiles(Path.Combine(SourceTree.Root, "docs"), "*.md", SearchOption.AllDirectories)
             .Select(file => Path.GetRelativePath(SourceTree.Root, file))
             .Where(page => page != Tutorial && CommandsOf(page).Count > 0)]
-        : ["README.md", "docs/develop/keyspaces.md", "docs/cdn/networks.md"];
+        : ["docs/develop/keyspaces.md", "docs/cdn/networks.md"];
+
+    [SkippableFact, Gate, Trait("Part", "manual")]
+    public async Task The_README_starts_a_cluster_and_its_commands_print_what_it_shows()
+    {
+        Needs.RootAndNetworkNamespaces();
+        using var shell = new ReaderShell();
+        var up = ManualPage.Read("README.md").Split('\n').Single(line => line.StartsWith("dotnet run", StringComparison.Ordinal));
+
+        await shell.RunAsync(up).SucceedsAsync();
+
+        Assert.True(shell.HasCluster, $"'{up}' starts no cluster");
+        await TypeAsync("README.md", shell, output);
+    }
 
     [LongTheory]
     [MemberData(nameof(Pages))]

@@ -3,15 +3,19 @@ namespace Actors.Cluster.Tests;
 /// <summary>The checkout that these tests were built in.</summary>
 internal static class SourceTree
 {
-    public static string Root { get; } = FindRoot(AppContext.BaseDirectory);
+    /// <summary>For a test that may read any file.</summary>
+    public static string Root => ManualPage.FileOf(".");
+
+    /// <summary>The beginning of a command that reads only the history.</summary>
+    public static string[] Git => ["git", $"--git-dir={ManualPage.FileOf(".git")}"];
 
     /// <summary>As everything else beside these tests was built: <c>Debug</c> or <c>Release</c>.</summary>
     public static string Configuration { get; } = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
 
-    public static void NeedsHistory(string commit) => Needs.RequireOnLinux(
-        Needs.OnPath("git") && SystemTool.Succeeds("git", "-C", Root, "cat-file", "-e", commit),
-        $"git and the history of this repository back to {commit}, to build it");
+    /// <summary>In the gate, it fails in a step that a change of <c>Actors.Application</c> would not repeat.</summary>
+    public static void RequireApplicationCode() => Assert.True(File.Exists(ManualPage.FileOf("src/Actors.Application/ActorsBuilder.cs")));
 
-    private static string FindRoot(string folder) =>
-        File.Exists(Path.Combine(folder, "Actors.sln")) ? folder : FindRoot(Path.GetDirectoryName(folder) ?? throw new DirectoryNotFoundException("the tests run outside of their checkout"));
+    public static void NeedsHistory(string commit) => Needs.RequireOnLinux(
+        Needs.OnPath("git") && SystemTool.Succeeds([.. Git, "cat-file", "-e", commit]),
+        $"git and the history of this repository back to {commit}, to build it");
 }

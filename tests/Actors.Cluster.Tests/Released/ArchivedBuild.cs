@@ -1,3 +1,6 @@
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
+
 namespace Actors.Cluster.Tests;
 
 /// <summary>The unchanged code of an archived application, compiled against the current libraries.</summary>
@@ -11,7 +14,19 @@ public abstract class ArchivedBuild(string archive, string name, string librarie
 
     private string Output => _scratch.File("bin");
 
-    public Task InitializeAsync() => CompileAsync(Path.Combine(SourceTree.Root, librariesOf, "bin", SourceTree.Configuration, "net10.0"));
+    public async Task InitializeAsync()
+    {
+        SourceTree.RequireApplicationCode();
+        await CompileAsync(ManualPage.FileOf($"{librariesOf}/bin/{SourceTree.Configuration}/net10.0"));
+
+        // Beside the tests are the same libraries, but compiled ahead of time.
+        foreach (var library in new DirectoryInfo(AppContext.BaseDirectory).EnumerateFiles("*.dll"))
+        {
+            var copy = Path.Combine(Output, library.Name);
+            if (File.Exists(copy) && ModuleIdOf(copy) == ModuleIdOf(library.FullName))
+                library.CopyTo(copy, overwrite: true);
+        }
+    }
 
     /// <param name="libraries">The output folder of that project, of any version.</param>
     public async Task CompileAsync(string libraries)
@@ -20,7 +35,7 @@ public abstract class ArchivedBuild(string archive, string name, string librarie
         string[] build =
         [
             NodeProgram.DotNet, "build", name.ToLowerInvariant(), "--configuration", "Release", "--output", Output,
-            "--disable-build-servers", "-p:RunAnalyzers=false", $"-p:Libraries={libraries}",
+            "-nodeReuse:false", "-p:RunAnalyzers=false", $"-p:Libraries={libraries}",
         ];
         await NodeProgram.RunAsync(build, folder).SucceedsAsync();
 
@@ -40,6 +55,13 @@ public abstract class ArchivedBuild(string archive, string name, string librarie
     {
         _scratch.Dispose();
         GC.SuppressFinalize(this);
+    }
+
+    private static Guid ModuleIdOf(string file)
+    {
+        using var assembly = new PEReader(File.OpenRead(file));
+        var metadata = assembly.GetMetadataReader();
+        return metadata.GetGuid(metadata.GetModuleDefinition().Mvid);
     }
 }
 

@@ -21,12 +21,12 @@ internal static class ReleasedArchive
     /// <summary>The archive with entities, their backlog and their receipts, and with the backups of two timelines.</summary>
     public const string Sixth = $"data-{ReleasedCommit.Sixth}.tar.gz";
 
-    public static string Folder => Path.Combine(SourceTree.Root, "tests", "Actors.Cluster.Tests", "Released");
+    public const string Folder = "tests/Actors.Cluster.Tests/Released";
 
     /// <summary>Unpacks an archive and returns its one folder.</summary>
     public static async Task<string> UnpackAsync(string archive, Scratch scratch)
     {
-        await using var file = File.OpenRead(Path.Combine(Folder, archive));
+        await using var file = File.OpenRead(ManualPage.FileOf($"{Folder}/{archive}"));
         await using var unpacked = new GZipStream(file, CompressionMode.Decompress);
         await TarFile.ExtractToDirectoryAsync(unpacked, scratch.Path, overwriteFiles: false);
         return Directory.EnumerateDirectories(scratch.Path).Single();

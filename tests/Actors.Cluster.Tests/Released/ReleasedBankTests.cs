@@ -6,6 +6,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>An application of release 0.4.0 gets the current libraries. The archive's README.txt says what its data has.</summary>
 [Collection(nameof(Undisturbed))]
+[Trait("Part", "applications")]
 public sealed class ReleasedBankTests(EntityBankBuild build, ITestOutputHelper output)
     : IClassFixture<EntityBankBuild>, IAsyncLifetime, IDisposable
 {

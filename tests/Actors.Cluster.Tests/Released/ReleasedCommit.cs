@@ -48,7 +48,7 @@ internal static class ReleasedCommit
     public static async Task<IReadOnlyList<string>> BuildCountingAsync(string commit)
     {
         var assemblies = (await BuildAsync(commit)).Folder;
-        var code = await File.ReadAllTextAsync(Path.Combine(SourceTree.Root, "tests/Actors.Cluster.Tests/Released/CountingProgram.cs"));
+        var code = ManualPage.Read("tests/Actors.Cluster.Tests/Released/CountingProgram.cs");
         var project = $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>
@@ -78,7 +78,7 @@ internal static class ReleasedCommit
     {
         SourceTree.NeedsHistory(commit);
         var archive = Path.Combine(source, "source.tar");
-        SystemTool.Run(["git", "-C", SourceTree.Root, "archive", "--output", archive, commit, project, .. Sources]);
+        SystemTool.Run([.. SourceTree.Git, "archive", "--output", archive, commit, project, .. Sources]);
         SystemTool.Run("tar", "--extract", "--file", archive, "--directory", source);
         return Path.Combine(source, project);
     });
@@ -96,8 +96,12 @@ internal static class ReleasedCommit
 
         using var scratch = new Scratch();
         var (project, built) = (writeSources(Directory.CreateDirectory(scratch.File("source")).FullName), scratch.File("built"));
-        // Released code need not follow the rules for new code.
-        string[] asItIs = ["-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false", "-p:GenerateDocumentationFile=false", "-nodeReuse:false", "-p:UseSharedCompilation=false"];
+        // Released code need not follow the rules for new code. Without their checks, the build is also much shorter.
+        string[] asItIs =
+        [
+            "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false", "-p:GenerateDocumentationFile=false", "-p:Nullable=annotations",
+            "-p:EmbedAllSources=false", "-nodeReuse:false",
+        ];
         var build = await NodeProgram.RunAsync(
             [NodeProgram.DotNet, "build", project, "--configuration", "Release", "--output", built, "--nologo", .. asItIs],
             scratch.Path,

@@ -13,7 +13,11 @@ public class ReleasedDataTests(ITestOutputHelper output)
     public static TheoryData<string> Archives => [.. Released];
 
     public static TheoryData<string> LaterArchives =>
-        [.. Directory.EnumerateFiles(ReleasedArchive.Folder, "format-*.tar.gz").Select(file => Path.GetFileName(file)).Except(Released)];
+    [
+        .. Directory.EnumerateFiles(Path.GetDirectoryName(ManualPage.FileOf($"{ReleasedArchive.Folder}/{Released[0]}"))!, "format-*.tar.gz")
+            .Select(file => Path.GetFileName(file))
+            .Except(Released),
+    ];
 
     [LongTheory]
     [MemberData(nameof(LaterArchives))]

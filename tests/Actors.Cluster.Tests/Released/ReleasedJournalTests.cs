@@ -6,6 +6,7 @@ namespace Actors.Cluster.Tests;
 /// <summary>The sample with carts keeps its journal of each release.</summary>
 [Collection(nameof(MostlyWaiting))]
 [Gate]
+[Trait("Part", "applications")]
 public sealed class ReleasedJournalTests(ITestOutputHelper output) : IDisposable
 {
     private const int Carts = 12;

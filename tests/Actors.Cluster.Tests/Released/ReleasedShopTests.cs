@@ -8,6 +8,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>An application of release 0.2.0 gets the current libraries. The archive's README.txt says what its data has.</summary>
 [Collection(nameof(Undisturbed)), Gate]
+[Trait("Part", "applications")]
 public sealed class ReleasedShopTests(ReleasedShopBuild build, ITestOutputHelper output)
     : IClassFixture<ReleasedShopBuild>, IAsyncLifetime, IDisposable
 {

@@ -20,7 +20,7 @@ public sealed class ThirdReleaseTests(ITestOutputHelper output) : ArchivedCluste
     [InlineData(EncryptedBackup)]
     public Task A_new_cluster_restores_the_backup(string settings) => RequireRestoreAsync(settings);
 
-    [Fact]
+    [Fact, Trait("Part", "applications")]
     public Task The_bank_has_its_sums_and_takes_a_transfer() => RequireBankAsync();
 
     [LongFact]

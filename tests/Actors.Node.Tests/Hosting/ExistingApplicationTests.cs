@@ -107,7 +107,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
         Assert.Throws<ConfigurationException>(() => ReplicationOptions.Read($"{Node}\n{Tls}\nactors.http {{ host = 10.0.0.1, port = 8081 }}"));
     }
 
-    [Fact, Gate]
+    [Fact, Gate, Trait("Part", "checks")]
     public async Task The_block_in_the_manual_undoes_every_change_to_the_settings_of_remoting()
     {
         var undo = UndoBlock().Match(ManualPage.Read("docs/develop/embedding.md")).Value;

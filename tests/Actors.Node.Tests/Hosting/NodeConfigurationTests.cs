@@ -36,7 +36,7 @@ public sealed class NodeConfigurationTests : IDisposable
         Assert.Equal([4051, 4052, 4053], node.Seeds.Select(seed => seed.Port));
     }
 
-    [Fact]
+    [Fact, Trait("Part", "checks")]
     public void Each_setting_is_found_with_or_without_its_hyphens()
     {
         var settings = File.ReadLines(ManualPage.FileOf("tests/Actors.Tests/Api/HoconSettings.approved.txt"))

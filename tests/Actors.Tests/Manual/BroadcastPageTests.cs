@@ -10,7 +10,7 @@ public sealed class BroadcastPageTests
     private const string Begin = "<!-- generated: BroadcastPageTests -->\n", End = "<!-- end -->";
 
     /// <summary>If this test fails, it has already written the new table into the page. Check the difference, and commit it if it is correct.</summary>
-    [Fact]
+    [Fact, Trait("Part", "checks")]
     public void The_table_says_what_the_specifications_say()
     {
         var file = ManualPage.FileOf("src/Actors/Broadcast/README.md");

@@ -34,7 +34,7 @@ public sealed class ReliableLinksPageTests
         await Task.WhenAll(shop.Terminate(), desk.Terminate());
     }
 
-    [Fact]
+    [Fact, Trait("Part", "checks")]
     public void The_page_shows_these_lines()
     {
         var source = File.ReadAllText(Here());

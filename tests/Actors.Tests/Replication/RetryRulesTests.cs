@@ -15,7 +15,7 @@ public sealed class RetryRulesTests
         Enum.GetValues<Outcome>().Where(outcome => outcome.MayRetry(isIdempotent: false)),
         outcome => Assert.True(outcome.IsNotApplied()));
 
-    [Fact]
+    [Fact, Trait("Part", "checks")]
     public void The_manual_gives_the_same_advice()
     {
         var rows = ManualPage.Read("docs/develop/embedding.md").Split('\n').Where(line => line.StartsWith('|')).ToList();

@@ -3,7 +3,6 @@ using System.Reflection.PortableExecutable;
 
 namespace Actors.Testing;
 
-[Trait("Part", "checks")]
 public sealed class FixedSeedsTests
 {
     [Fact]

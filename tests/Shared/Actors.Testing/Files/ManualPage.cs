@@ -6,7 +6,11 @@ namespace Actors.Testing;
 internal static class ManualPage
 {
     /// <summary>The whole path of a file, given by its path from the root of the source tree.</summary>
-    public static string FileOf(string path) => Path.GetFullPath(path, Root());
+    public static string FileOf(string path)
+    {
+        GateInputs.Require(path);
+        return Path.GetFullPath(path, Root());
+    }
 
     public static string Read(string path) => File.ReadAllText(FileOf(path));
 

@@ -1,19 +1,19 @@
 using Actors.Sample;
-using Actors.Tests.StorageTests;
 
-namespace Actors.Tests.HostingTests;
+namespace Actors.Persistence.Tests;
 
 public class SampleTests
 {
     [Fact, Gate]
     public async Task The_sample_application_prints_the_expected_output()
     {
-        using var folder = new TemporaryFolder();
+        var folder = Directory.CreateTempSubdirectory("actors-sample-").FullName;
         var ports = Ports.Free(3);
         var nodes = new SortedDictionary<string, int> { ["n1"] = ports[0], ["n2"] = ports[1], ["n3"] = ports[2] };
         var output = new StringWriter();
 
-        await Story.TellAsync(nodes, folder.Root, output);
+        await Story.TellAsync(nodes, folder, output);
+        Directory.Delete(folder, recursive: true);
 
         var lines = output.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
         var primary = lines[0].Split(' ', 6)[4];

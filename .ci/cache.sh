@@ -43,6 +43,7 @@ hash_of_inputs() { without "$1" <"$scratch/files" | cat - "$scratch/machine" | s
 cached_step() {
   local unread=$1 name=$2 entry unread_files
   shift
+  [ -n "$(without "$unread" <"$scratch/files")" ] || { step "$name has no inputs: check .ci/unread" false; return; }
   entry=$cache/green/${name//[^[:alnum:].]/-}-$(hash_of_inputs "$unread")
   if [ "$skips_nothing" != true ] && [ -s "$entry" ]; then
     echo "== $name: green before, with the same inputs"

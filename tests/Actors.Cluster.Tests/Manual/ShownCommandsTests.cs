@@ -12,7 +12,8 @@ public sealed partial class ShownCommandsTests(ITestOutputHelper output)
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    /// <summary>The first pages of sharding and the CDN; <c>CartsTests</c> has that of persistence. With <c>ACTORS_ALL_PAGES=1</c>, all pages that show commands.</summary>
+    /// <summary>The first pages of sharding and the CDN, or with <c>ACTORS_ALL_PAGES=1</c> all pages that show commands.</summary>
+    /// <remarks><c>CartsTests</c> has the first page of persistence.</remarks>
     public static TheoryData<string> Pages => Environment.GetEnvironmentVariable("ACTORS_ALL_PAGES") == "1"
         ? [.. Directory.GetFiles(Path.Combine(SourceTree.Root, "docs"), "*.md", SearchOption.AllDirectories)
             .Select(file => Path.GetRelativePath(SourceTree.Root, file))

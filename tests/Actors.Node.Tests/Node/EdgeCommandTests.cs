@@ -265,7 +265,7 @@ public sealed class EdgeCommandTests
 
         using var slow = await client.GetAsync("/slow", HttpCompletionOption.ResponseHeadersRead);
         var end = edge.StopAsync();
-        await Assert.ThrowsAsync<HttpRequestException>(() => UntilRefusedAsync(port));
+        await new Poller(TimeSpan.FromSeconds(30)).UntilAsync(() => IsRefusedAsync(port));
         Assert.False(end.IsCompleted);
         release.SetResult();
         Assert.Equal("first last", await slow.Content.ReadAsStringAsync());
@@ -274,13 +274,17 @@ public sealed class EdgeCommandTests
         Task<(int, string, string)> PurgeAsync(params string[] arguments) => TestTerminal.RunAsync(["edge", "purge", .. arguments, "--at", $"http://127.0.0.1:{port + 1}"]);
     }
 
-    private static async Task UntilRefusedAsync(int port)
+    private static async Task<bool> IsRefusedAsync(int port)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (true)
+        using var client = new TcpClient();
+        try
         {
-            using var client = new HttpClient();
-            await client.GetStringAsync(new Uri($"http://127.0.0.1:{port}/a"), limit.Token);
+            await client.ConnectAsync(IPAddress.Loopback, port);
+            return false;
+        }
+        catch (SocketException e)
+        {
+            return e.SocketErrorCode is SocketError.ConnectionRefused;      // a listener that closes resets the connections in its queue
         }
     }
 

@@ -1,4 +1,4 @@
-# What lets .ci/run resume: each green step is kept under a hash of its inputs. See "The gate" in docs/internals/tests.md.
+# What lets .ci/run resume: each green step is kept under a hash of its inputs. See "Resuming" in tests/README.md.
 cache=artifacts/gate
 mkdir -p "$cache/green" || exit 1
 # Some tests depend on the date, so a result is kept for one day.

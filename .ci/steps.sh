@@ -40,7 +40,7 @@ step() {
 # in_background NAME COMMAND...
 in_background() {
   touch "$scratch/running-$1"
-  { "${@:2}"; rm "$scratch/running-$1"; } &
+  { trap 'exit 130' INT; "${@:2}"; rm "$scratch/running-$1"; } &
   started+=("$1")
 }
 started=()

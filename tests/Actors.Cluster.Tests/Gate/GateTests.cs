@@ -36,30 +36,37 @@ public sealed class GateTests
         Assert.DoesNotContain("--no-incremental", checkout.LastBuild, StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
-    [InlineData("git add --all", "build")]
-    [InlineData("echo >>src/Library/Code.cs", Everything)]
-    [InlineData("rm src/Library/Code.cs", Everything)]
-    [InlineData("chmod +x src/Library/Code.cs", Everything)]
-    [InlineData("echo >new.conf", Everything)]
-    [InlineData("export ACTORS_ALL_PAGES=1", Everything)]
-    [InlineData("touch --date '25 hours ago' artifacts/gate/green/*", Everything)]
-    [InlineData("echo >>src/Unused/Unused.csproj", Everything)]
-    [InlineData("echo >>docs/page.md", "build checks manual")]
-    [InlineData("echo >src/Library/README.md", "build checks manual")]
-    [InlineData("echo >docs/shown.md", "build checks manual Two")]
-    [InlineData("echo >>src/Tool/Code.cs", "build checks format manual Two")]
-    [InlineData("echo >>src/Unused/Code.cs", "build checks format manual")]
-    [InlineData("echo >src/Unused/linked.txt", "build checks format manual Two")]
-    [InlineData("echo >>src/Actors.Application/Code.cs", "applications build checks format manual museum-applications")]
-    [InlineData("echo >tests/One.Tests/approved.txt", "applications build checks format manual One")]
-    public async Task A_step_runs_again_exactly_when_it_may_have_read_the_change(string change, string calls)
+    [SkippableFact]
+    public async Task A_step_runs_again_exactly_when_it_may_have_read_the_change()
     {
+        (string Change, string Calls)[] steps =
+        [
+            ("git add --all", "build"),
+            ("echo >>src/Library/Code.cs", Everything),
+            ("chmod +x src/Library/Code.cs", Everything),
+            ("echo >new.conf", Everything),
+            ("export ACTORS_ALL_PAGES=1", Everything),
+            ("touch --date '25 hours ago' artifacts/gate/green/*", Everything),
+            ("echo >>src/Unused/Unused.csproj", Everything),
+            ("echo >>docs/page.md", "build checks manual"),
+            ("echo >src/Library/README.md", "build checks manual"),
+            ("echo >docs/shown.md", "build checks manual Two"),
+            ("echo >>src/Tool/Code.cs", "build checks format manual Two"),
+            ("echo >tests/Two.Tests/embedded.md", "build checks manual Two"),
+            ("echo >>tests/Two.Tests/Nested/Code.cs", "build checks format manual Two"),
+            ("echo >>src/Imported/Code.cs", "build checks format manual Two"),
+            ("echo >>src/Unused/Code.cs", "build checks format manual"),
+            ("echo >src/Unused/linked.txt", "build checks format manual Two"),
+            ("echo >>src/Actors.Application/Code.cs", "applications build checks format manual museum-applications"),
+            ("echo >tests/One.Tests/approved.txt", "applications build checks format manual One"),
+            ("rm src/Library/Code.cs", Everything),
+        ];
         using var checkout = new SmallCheckout();
         checkout.Write("src/Library/Untracked.cs", "");
         await checkout.RunAsync();
 
-        Assert.Equal((calls, Green), await checkout.RunAsync($"{change}; .ci/run"));
+        foreach (var (change, calls) in steps)
+            Assert.Equal((change, (calls, Green)), (change, await checkout.RunAsync($"{change}; .ci/run")));
     }
 
     [SkippableFact]

@@ -45,7 +45,11 @@ internal sealed class SmallCheckout : IDisposable
         WriteProject("src/Actors.Application", "../Library/Library.csproj");
         WriteProject("tests/Museum/Actors.Museum.Runner", "../../../src/Actors.Application/Actors.Application.csproj");
         WriteProject("tests/One.Tests", "../../src/Actors.Application/Actors.Application.csproj");
-        WriteProject("tests/Two.Tests", "../../src/Tool/Tool.csproj;../../src/Unused/*.txt", "../../docs/shown.md");
+        WriteProject("tests/Two.Tests", @"..\..\src\Tool\Tool.csproj; ../../src/Unused/**/*.txt", "../../docs/shown.md", "embedded.md");
+        WriteProject("tests/Two.Tests/Nested");
+        WriteProject("src/Imported");
+        Write("tests/Two.Tests/obj/project.assets.json", """{ "msbuildProject": "../../src/Imported/Imported.csproj" }""");
+        Write("tests/Removed.Tests/bin/Removed.Tests.dll", "");
         Write("docs/page.md", "");
         Write("tests/One.Tests/Code.cs", string.Join('\n', Parts.Select(part => $"""[Trait("Part", "{part}")]""")));
         Git("init", "--quiet");

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Actors.Tests.Architecture;
 
-/// <summary>The gate runs each test project by itself, and keeps its result when only the C# of another one changes.</summary>
+/// <summary>The gate runs each test project by itself, and repeats it after each change of a project that it refers to.</summary>
 [Trait("Part", "checks")]
 public sealed partial class TestProjectTests
 {

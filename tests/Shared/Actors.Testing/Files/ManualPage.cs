@@ -8,8 +8,9 @@ internal static class ManualPage
     /// <summary>The whole path of a file, given by its path from the root of the source tree.</summary>
     public static string FileOf(string path)
     {
-        GateInputs.Require(path);
-        return Path.GetFullPath(path, Root());
+        var whole = Path.GetFullPath(path, Root());
+        GateInputs.Require(Path.GetRelativePath(Root(), whole));
+        return whole;
     }
 
     public static string Read(string path) => File.ReadAllText(FileOf(path));

@@ -1,4 +1,5 @@
 using Actors.Calls;
+using Actors.Contracts;
 using Actors.Durable;
 using Actors.Gateways;
 using Actors.Hosting;
@@ -43,6 +44,7 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
             planner.AddDeclarations();
         }
 
+        planner.Add(() => new ContractFeature(declared, services.GetService<IHostApplicationLifetime>()));
         planner.AddGatewayAndTopics();
         planner._mistakes.ThrowIfAny();
         return planner._plan;

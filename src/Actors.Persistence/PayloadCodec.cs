@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using Actors.Backups;
 using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
 using Actors.Wire;
@@ -18,6 +19,7 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
     private const int ByType = int.MinValue;
 
     private readonly ValueTrial? _trial = ValueTrial.Of(system);
+    private readonly IComparesContracts? _contracts = NodePlan.Of(system).Find<IComparesContracts>();
     private readonly bool _requiresNames = system.Settings.Setup.Get<Declarations>() is { HasValue: true, Value.RequiresNames: true };
 
     /// <summary>The timestamp of an event, from the beginning of its bytes.</summary>
@@ -56,7 +58,7 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
         var writer = new ByteWriter();
         var timestamp = persistent.Timestamp > 0 ? persistent.Timestamp : DateTime.UtcNow.Ticks;
         WriteEventHeader(writer, timestamp, persistent.WriterGuid ?? "", persistent.Manifest ?? "");
-        Write(writer, payload);
+        Write(writer, payload, StoredIn.Events);
         return (writer.Memory, tags);
     }
 
@@ -64,36 +66,46 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
     {
         var reader = new ByteReader(content);
         var (timestamp, writer, manifest) = ReadEventHeader(ref reader);
-        return new Persistent(Read(ref reader), stored.Number, stored.Id, manifest, isDeleted: false, ActorRefs.NoSender, writer, timestamp);
+        var payload = Read(ref reader, StoredIn.Events);
+        return new Persistent(payload, stored.Number, stored.Id, manifest, isDeleted: false, ActorRefs.NoSender, writer, timestamp);
     }
 
     public ReadOnlyMemory<byte> Encode(object snapshot)
     {
         var writer = new ByteWriter();
-        Write(writer, snapshot);
+        Write(writer, snapshot, StoredIn.None);
         return writer.Memory;
     }
 
     public object Decode(ReadOnlyMemory<byte> snapshot)
     {
         var reader = new ByteReader(snapshot);
-        return Read(ref reader);
+        return Read(ref reader, StoredIn.None);
     }
 
-    private void Write(ByteWriter writer, object payload)
+    private void Write(ByteWriter writer, object payload, StoredIn place)
     {
         var chosen = system.Serialization.FindSerializerFor(payload, serializer);
         if (_requiresNames && chosen is NewtonSoftJsonSerializer && !HostLogger.IsAkka(payload.GetType()))
             throw new SerializationException(StoredOnlyJson.Unnamed(payload.GetType()));
-        WritePayloadHeader(writer, chosen.Identifier, Serialization.ManifestFor(chosen, payload));
+        var manifest = Serialization.ManifestFor(chosen, payload);
+        WritePayloadHeader(writer, chosen.Identifier, manifest);
         writer.Raw(Serialization.WithTransport(system, (chosen, payload), static state => state.chosen.ToBinary(state.payload)));
         _trial?.Try(payload);
+        if (chosen is NamedTypeSerializer)
+            _contracts?.NoteStored(manifest, place);
     }
 
-    private object Read(ref ByteReader reader)
+    private object Read(ref ByteReader reader, StoredIn place)
     {
         var (id, manifest) = ReadPayloadHeader(ref reader);
         var bytes = reader.Raw(reader.Remaining).ToArray();
+        if (id == NamedTypeSerializer.Id)
+        {
+            _contracts?.NoteStored(manifest, place);
+            _contracts?.NoteRead(manifest, bytes);
+        }
+
         return id == ByType ? ReadByType(bytes, manifest.Split('\n')) : system.Serialization.Deserialize(bytes, id, manifest);
     }
 

@@ -42,6 +42,9 @@ internal static class Program
             case ["till", var release, .. var arguments]:
                 await TillProgram.RunAsync(Enum.Parse<TillRelease>(release), arguments);
                 return 0;
+            case ["refactored", var release, .. var arguments]:
+                await RefactoredProgram.RunAsync(Enum.Parse<Refactoring>(release), arguments);
+                return Environment.ExitCode;
             case ["bank", var node, var folder, var port, .. var rest]:     // until the test ends
                 var bank = ListedSamples.RunBankAsync(node, folder, Number(port)!.Value, restores: rest is ["--restore"]);
                 await await Task.WhenAny(bank, Task.Run(Console.In.ReadToEnd));

@@ -1,5 +1,8 @@
 using System.Runtime.Serialization;
+using Actors.Backups;
 using Actors.Calls;
+using Actors.Hosting;
+using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
 using Actors.Typed;
 using Actors.Wire;
@@ -15,6 +18,8 @@ internal sealed class MessageCodec(ExtendedActorSystem system) : IValueCodec
     private const int EnvelopeBytes = 2_000;
 
     private readonly long _maxBytes = (system.Settings.Config.GetByteSize(MessageCheck.FrameSize) ?? int.MaxValue) - EnvelopeBytes;
+
+    private readonly IComparesContracts? _contracts = NodePlan.Of(system).Find<IComparesContracts>();
 
     /// <summary>The first bytes of a value, which name its serializer and its type.</summary>
     public static ReadOnlyMemory<byte> TypeOf(ReadOnlyMemory<byte> bytes)
@@ -43,6 +48,14 @@ internal sealed class MessageCodec(ExtendedActorSystem system) : IValueCodec
         var reader = new ByteReader(bytes);
         var (serializer, manifest) = PayloadCodec.ReadPayloadHeader(ref reader);
         return CallPayloads.Deserialize(system, serializer, manifest, reader.Raw(reader.Remaining).ToArray());
+    }
+
+    /// <summary>Tells the cluster that values with the name of this one may wait in the journal.</summary>
+    public void NoteWaiting(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new ByteReader(bytes);
+        if (!bytes.IsEmpty && PayloadCodec.ReadPayloadHeader(ref reader) is (NamedTypeSerializer.Id, var name))
+            _contracts?.NoteStored(name, StoredIn.Messages);
     }
 
     /// <inheritdoc cref="RequestFingerprint.Canonical"/>

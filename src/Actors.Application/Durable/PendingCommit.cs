@@ -49,6 +49,7 @@ internal sealed class PendingCommit(EntityHost host, JournalGroups groups, Entit
         if (Commit.BacklogItems == MaxBacklogItems)
             throw new CommandRejectedException($"a request may have {MaxBacklogItems} messages, timers and effects: continue in a timer");
         var bytes = host.Messages.Write(item);
+        host.Messages.NoteWaiting(bytes);
         return bytes.Length <= maxBytes
             ? bytes
             : throw new CommandRejectedException($"{item?.GetType().Name} of {bytes.Length} bytes is over the limit of {maxBytes}");

@@ -1,4 +1,5 @@
 using Actors.Clustering;
+using Actors.Contracts;
 using Actors.Hosting;
 using Actors.Hosting.Clients;
 using Actors.Persistence;
@@ -38,12 +39,14 @@ internal sealed class GatewayFeature(ActorsBuilder declared) : NodeFeature
 
     private ClusterIdentity? Identity => IHostedNode.Of(_system).Node.Root?.Local.Identity;
 
+    private ContractFeature Contracts => field ??= NodePlan.Of(_system).Find<ContractFeature>()!;
+
     private bool CanServe
     {
         get
         {
             var lacksLease = _system.Settings.Setup.Get<Gates>() is { HasValue: true, Value.Entities.IsOpen: false };
-            return _isActive && !lacksLease && Cluster?.SelfMember.Status is null or MemberStatus.Up;
+            return _isActive && Contracts.Gate.IsOpen && !lacksLease && Cluster?.SelfMember.Status is null or MemberStatus.Up;
         }
     }
 
@@ -90,6 +93,7 @@ internal sealed class GatewayFeature(ActorsBuilder declared) : NodeFeature
         {
             _sessions.RemoveAll(session => session.IsClosed);
             var offer = _offer with { IsServing = CanServe, Removals = _offer.Removals + (_pollRemoval() ? 1 : 0) };
+            offer.ContractsAt = Contracts.RecordedAt;
             if (offer is { IsServing: true, ClusterId: "" } && Identity is { } identity)
                 offer.ClusterId = ClusterIdentity.TextOf(identity.Id);
             if (offer != _offer)

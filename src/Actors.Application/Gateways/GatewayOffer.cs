@@ -14,6 +14,7 @@ internal sealed record GatewayOffer
         OrdinaryRegion = 5,
         Topic = 6,
         ClusterId = 7,
+        ContractsAt = 8,
     }
 
     /// <summary>The name of the actor system.</summary>
@@ -26,6 +27,9 @@ internal sealed record GatewayOffer
 
     /// <summary>Grows when a member is removed, so that clients repeat their calls at once.</summary>
     public long Removals { get; set; }
+
+    /// <inheritdoc cref="Contracts.ContractAdmission.RecordedAt"/>
+    public long ContractsAt { get; set; }
 
     /// <summary>By name: true for an <see cref="Entity{TState}"/>, and false for an ordinary actor.</summary>
     public Dictionary<string, bool> Regions { get; init; } = [];
@@ -43,6 +47,7 @@ internal sealed record GatewayOffer
                 case Field.ClusterId: offer.ClusterId = field.Text(); break;
                 case Field.IsServing: offer.IsServing = field.Bool(); break;
                 case Field.Removals: offer.Removals = field.Int64(); break;
+                case Field.ContractsAt: offer.ContractsAt = field.Int64(); break;
                 case Field.Region: offer.Regions[field.Text()] = true; break;
                 case Field.OrdinaryRegion: offer.Regions[field.Text()] = false; break;
                 case Field.Topic: offer.Topics.Add(field.Text()); break;
@@ -58,6 +63,7 @@ internal sealed record GatewayOffer
         fields.Text((int)Field.ClusterId, ClusterId);
         fields.Bool((int)Field.IsServing, IsServing);
         fields.Int64((int)Field.Removals, Removals);
+        fields.Int64((int)Field.ContractsAt, ContractsAt);
         foreach (var (name, isDurable) in Regions)
             fields.Text((int)(isDurable ? Field.Region : Field.OrdinaryRegion), name);
         foreach (var topic in Topics)

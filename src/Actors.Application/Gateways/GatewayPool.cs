@@ -5,7 +5,8 @@ namespace Actors.Gateways;
 
 /// <summary>The gateways of a client: which one to take, or why none serves. The router's lock guards it.</summary>
 /// <param name="application">The name of the actor system.</param>
-internal sealed class GatewayPool(string application)
+/// <param name="mayCall">Gets the <see cref="GatewayOffer.ContractsAt"/> of a gateway.</param>
+internal sealed class GatewayPool(string application, Func<long, bool> mayCall)
 {
     /// <summary>In an election, all nodes lack their lease for a moment.</summary>
     private static readonly TimeSpan UnhealthyAfter = TimeSpan.FromSeconds(5);
@@ -91,7 +92,8 @@ internal sealed class GatewayPool(string application)
     }
 
     // Another cluster may have taken the address.
-    private bool IsServing(GatewayLink link) => link is { Offer.IsServing: true, IsClosed: false } && link.Offer.ClusterId == ClusterId;
+    private bool IsServing(GatewayLink link) =>
+        link is { Offer.IsServing: true, IsClosed: false } && link.Offer.ClusterId == ClusterId && mayCall(link.Offer.ContractsAt);
 
     private string? FirstMissing(IEnumerable<GatewayTarget> targets) => targets
         .Where(target => _links.Count > 0 && !_links.Exists(link => link.Has(target)))

@@ -1,6 +1,8 @@
 using Actors.Calls;
 using Actors.Clustering;
+using Actors.Contracts;
 using Actors.Durable;
+using Actors.Hosting;
 using Actors.Persistence;
 using Akka.Actor;
 
@@ -11,7 +13,7 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
 {
     private readonly Lock _lock = new();
     private readonly CallTable _table = CallTable.Of(system);
-    private readonly GatewayPool _pool = new(system.Name);
+    private readonly GatewayPool _pool = new(system.Name, NodePlan.Of(system).Find<ContractFeature>()!.MayCall);
     private readonly Dictionary<(GatewayTarget, string), Lane> _lanes = [];
     private readonly Dictionary<long, Attempt> _attempts = [];
 

@@ -19,7 +19,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
         .. JournalEndpoints.Routes(), .. ProjectionEndpoints.Routes(), .. NodesEndpoints.Routes(), .. BackupEndpoints.Routes(),
         .. BacklogEndpoints.Routes(Group, ""), .. BacklogEndpoints.Routes(Keyspace, "InKeyspace"),
         .. StateEndpoints.Routes(Group, Keyspace),
-        .. LeaseEndpoints.Routes(),
+        .. LeaseEndpoints.Routes(), .. ContractEndpoints.Routes(),
         .. features.SelectMany(feature => feature.Routes),
     ];
 

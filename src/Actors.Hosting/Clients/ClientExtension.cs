@@ -37,7 +37,7 @@ internal sealed class ClientExtension : IExtension, IHostedNode
             Random = Random.Shared,
             ActorOf = system.ActorOf,
             Log = log,
-            Client = _setup.Client,
+            Client = _setup.Client with { Gate = NodePlan.Of(system).ContractGate },
             ClientMemory = _setup.Memory,
         };
         var seeds = _setup.Seeds.Count > 0 ? $"actors.seeds = [{string.Join(", ", _setup.Seeds)}]" : "the members of the Akka cluster";

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Actors.Hosting.Clients;
+using Actors.Replication;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Hosting;
@@ -27,6 +28,9 @@ internal sealed class NodePlan(NodePlatform platform, ImmutableArray<NodeFeature
 
     /// <summary>True when the node's own address makes it join an Akka cluster.</summary>
     public bool JoinsByAddress => Has<AddressedNodeFeature>() || Find<ClientFeature>() is { Address: not null };
+
+    /// <summary>Null for a process that compares no contracts.</summary>
+    public ContractGate? ContractGate => Find<IComparesContracts>()?.Gate;
 
     public static NodePlan Of(ActorSystem system) => system.Settings.Setup.Get<NodePlan>().GetOrElse(Empty);
 

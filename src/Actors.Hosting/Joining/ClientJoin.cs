@@ -14,6 +14,8 @@ internal static class ClientJoin
         var (node, cluster) = (IHostedNode.Of(system).Node, Cluster.Get(system));
         node.Jobs.Start("join the nodes' Akka cluster", async stop =>
         {
+            if (NodePlan.Of(system).ContractGate is { } gate)
+                await gate.Opened.WaitAsync(stop).ConfigureAwait(false);
             for (List<string> asked = []; cluster.State.Members.IsEmpty; await Task.Delay(Interval, stop).ConfigureAwait(false))
             {
                 var known = node.Metadata.Usable.Select(card => card.Address).ToList();

@@ -25,6 +25,7 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
     private readonly RemotePeers _peers;
     private readonly ReplicationExtension _replication;
     private readonly Action _restart;
+    private readonly ContractGate? _gate = NodePlan.Of(Context.System).ContractGate;
     private readonly HashSet<Address> _nodeAddresses = [];      // an application may add members that are no nodes
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private IReadOnlyList<NodeId> _voters = [];
@@ -60,7 +61,16 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
     /// <summary>True when the application forms its Akka cluster with Cluster.Bootstrap.</summary>
     public static bool HasBootstrap(Config config) => config.HasPath("akka.management.cluster.bootstrap");
 
+    // A release that may still be refused stays outside, where it gets no message of the application.
     protected override void PreStart()
+    {
+        if (_gate is { IsOpen: false })
+            _gate.TellWhenOpen(Self);
+        else
+            Begin();
+    }
+
+    private void Begin()
     {
         FindVoters();
         // Joining a running cluster takes less than one interval. Then this node asks no questions. Nodes of earlier versions would not understand them.
@@ -71,6 +81,7 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
     {
         switch (message)
         {
+            case ContractGateOpened: Begin(); break;
             case Tick: OnTick(); break;
             case JoinMessage when _founding is null: break;
             case JoinQuestion m when _peers.Find(m.From) is { } asker:

@@ -147,7 +147,8 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         Random = Random.Shared,
         ActorOf = system.ActorOf,
         Log = Logging.GetLogger(system, typeof(ClusterNode)),
-        Client = Settings.Client,
+        Client = Settings.Client with { Gate = NodePlan.Of(system).ContractGate },
+        WhyMisread = kept => NodePlan.Of(system).Find<IComparesContracts>()?.WhyMisread(kept),
         Backups = Settings.Backups,
         ReplaceAfter = Settings.ReplaceAfter,
         Environment = replicas =>

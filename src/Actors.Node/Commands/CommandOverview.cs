@@ -32,7 +32,7 @@ internal static class CommandOverview
         ]),
         Section.Of("Look into an application", terminal,
         [
-            JournalCommand.Create, ProjectionsCommand.Create, StateCommand.Create, BacklogCommand.Create,
+            JournalCommand.Create, ProjectionsCommand.Create, StateCommand.Create, BacklogCommand.Create, ContractsCommand.Create,
         ]),
         Section.Of("Keys and messages", terminal,
         [

@@ -57,6 +57,8 @@ internal sealed class ShardCountGuard(IReadOnlyDictionary<string, int> shards, I
         var settings = await Task.WhenAll(_holds.Select(hold => hold.Settings)).WaitAsync(stop).ConfigureAwait(false);
         _entities = [.. _entities.Zip(settings, (entity, own) => entity with { Coordinator = CoordinatorSettings.ReportOf(system, own) })];
 
+        if (NodePlan.Of(system).ContractGate is { } gate)
+            await gate.Opened.WaitAsync(stop).ConfigureAwait(false);
         var (cluster, programs) = (Cluster.Get(system), MemberPrograms.Of(system));
         while (cluster.SelfMember.Status is MemberStatus.Removed)
             await Task.Delay(HeldInterval, stop).ConfigureAwait(false);
@@ -86,12 +88,6 @@ internal sealed class ShardCountGuard(IReadOnlyDictionary<string, int> shards, I
     {
         _refusal = refusal;
         cluster.Leave(cluster.SelfAddress);
-        Logging.GetLogger(cluster.System, typeof(ShardCountGuard)).Error("this process is refused, and ends: {0}", refusal);
-        host?.ApplicationStopped.Register(() =>
-        {
-            Console.Error.WriteLine(refusal);
-            Environment.ExitCode = 1;
-        });
-        host?.ApplicationStarted.Register(host.StopApplication);
+        RefusedProcess.End(host, Logging.GetLogger(cluster.System, typeof(ShardCountGuard)), refusal);
     }
 }

@@ -13,7 +13,7 @@ public sealed record GetItems : IRequest<CartItems>;
 [Name("cart-items")]
 public sealed record CartItems(string[] Items);
 
-/// <summary>The journal stores this event as JSON, so keep the names of its properties.</summary>
+/// <summary>The journal stores this event as JSON. A release that would misread it does not start.</summary>
 [Name("item-added")]
 public sealed record ItemAdded(string Item);
 

@@ -110,6 +110,10 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IncrementLink? Increment { get; init; }
 
+    /// <summary>Null when the cluster had none, and in the backups of 0.4.0 and earlier.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<KeptContract>? Contracts { get; init; }
+
     public long UploadedBytes { get; init; }
 
     public IReadOnlyList<SavedPart> Parts { get; init; } = [];

@@ -201,6 +201,7 @@ internal sealed class DiskNode : ClusterNode, IGroupHost
         FindDestination = envelope => Destinations.Find(this, Root?.Local.Copy, envelope),
         FindEffectWorker = _effectWorkers.GetValueOrDefault,
         Root = Root?.Local,
+        Gate = _parts.Client.Gate,
         IsReplaced = Root is null ? null : Root.Local.IsReplaced,
     });
 

@@ -24,6 +24,9 @@ public sealed record ClientSettings
     /// <summary>The bytes for the calls of all clients of a node; null for no limit.</summary>
     internal RequestBudget.Part? Budget { get; init; }
 
+    /// <summary>Null for a process that compares no contracts.</summary>
+    internal ContractGate? Gate { get; init; }
+
     internal const int MaxWindow = 1024;
 
     internal static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);

@@ -25,6 +25,9 @@ public sealed record ReplicationEnvironment
     /// <summary>The highest group level that this program knows. A simulation also runs older programs.</summary>
     internal int LevelKnown { get; init; } = GroupLevel.Newest;
 
+    /// <inheritdoc cref="ClientSettings.Gate"/>
+    internal ContractGate? Gate { get; init; }
+
     /// <summary>Called before a group stores anything of a level above the first. Older programs must not open the store then.</summary>
     internal Action<int>? LevelBegins { get; init; }
 

@@ -14,7 +14,7 @@ namespace Actors.Typed;
 /// <param name="codec">Null for <see cref="JsonCodec.Default"/>.</param>
 public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
     : IStateMachine, ITakesCommands<TCommand>, IEmitsEffects, IHasBacklog, IMayRunOnce, ITypedMachine, INamesRows, ITakesBatches,
-        IPrefetches
+        IPrefetches, IHasContracts
 {
     /// <inheritdoc/>
     public virtual byte HighestLevel => 1;

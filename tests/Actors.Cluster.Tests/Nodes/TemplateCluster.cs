@@ -9,7 +9,7 @@ internal sealed class TemplateCluster(string settings) : IDisposable
     private const int PortsPerNode = 3;
 
     private readonly Scratch _folder = new();
-    private readonly int _port = Ports.FreeInARow(PortsPerNode * MaxNodes);
+    private readonly int _port = Ports.FreeInARow(PortsPerNode * (MaxNodes + 1));
     private readonly Dictionary<int, LoggedProcess> _nodes = [];
     private int _carts;
 
@@ -19,18 +19,25 @@ internal sealed class TemplateCluster(string settings) : IDisposable
     /// <summary>The first arguments of each later start, for another program that is configured like the template.</summary>
     public IReadOnlyList<string> Arguments { get; set; } = [];
 
+    /// <summary>The numbers of the processes that get only the seeds.</summary>
+    public IReadOnlyList<int> ThinClients { get; init; } = [];
+
     public string Logs => string.Join('\n', _nodes.SelectMany(node => node.Value.Log.Split('\n').Select(line => $"n{node.Key} {line}")));
 
     public async Task StartAsync(string program, params int[] nodes)
     {
         foreach (var node in nodes)
-        {
-            var process = _nodes.GetValueOrDefault(node) ?? Configure(node);
-            process.CommandLine = [NodeProgram.DotNet, "exec", program, .. Arguments, "--contentRoot", Path.GetDirectoryName(program)!];
-            process.Start();
-        }
-
+            Launch(program, node);
         await AwaitHealthAsync(nodes);
+    }
+
+    /// <summary>Starts a process, and does not wait for its health.</summary>
+    public LoggedProcess Launch(string program, int node)
+    {
+        var process = _nodes.GetValueOrDefault(node) ?? Configure(node);
+        process.CommandLine = [NodeProgram.DotNet, "exec", program, .. Arguments, "--contentRoot", Path.GetDirectoryName(program)!];
+        process.Start();
+        return process;
     }
 
     /// <summary>Starts each process again when it has ended. Returns the number of these starts.</summary>
@@ -133,7 +140,7 @@ internal sealed class TemplateCluster(string settings) : IDisposable
         _folder.Dispose();
     }
 
-    private async Task StopWhenSafeAsync(int node)
+    public async Task StopWhenSafeAsync(int node)
     {
         await RealCluster.UntilAsync($"n{node} can stop", () => TryAsync(ApiOf(node), HttpMethod.Get, "/healthz/can-stop"));
         await StopAsync(node);
@@ -150,10 +157,13 @@ internal sealed class TemplateCluster(string settings) : IDisposable
 
     private LoggedProcess Configure(int node)
     {
+        var own = $"""
+            cluster = shop, node = n{node}, data-directory = n{node}, initial-nodes = [n1, n2, n3]
+            address = "127.0.0.1:{PortOf(node)}", http.port = {PortOf(node) + 1}
+            """;
         File.WriteAllText(_folder.File($"n{node}.conf"), $$"""
             actors {
-              cluster = shop, node = n{{node}}, data-directory = n{{node}}, initial-nodes = [n1, n2, n3]
-              address = "127.0.0.1:{{PortOf(node)}}", http.port = {{PortOf(node) + 1}}
+              {{(ThinClients.Contains(node) ? "" : own)}}
               seeds = ["127.0.0.1:{{PortOf(1)}}", "127.0.0.1:{{PortOf(2)}}", "127.0.0.1:{{PortOf(3)}}"]
               {{settings}}
             }

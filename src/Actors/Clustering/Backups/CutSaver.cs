@@ -64,6 +64,7 @@ internal sealed class CutSaver(IGroupHost self, ClusterMetadata metadata, NodePa
         {
             ClusterName = parts.Disk?.Cluster ?? "",
             Parent = ParentRecord.In(root),
+            Contracts = ContractRows.In(root) is [_, ..] contracts ? contracts : null,
             Selection = _options.Selection,
             LeftOut = [.. Cut.LeftOut],
             Retired = Cut.Retired.Any() ? [.. Cut.Retired] : null,

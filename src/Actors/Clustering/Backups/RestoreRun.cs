@@ -45,6 +45,8 @@ internal sealed class RestoreRun(
             throw Refused($"an interrupted restore of backup {record.Backup} has skipped or mapped other parts: give the same again");
         await SelectAsync(options).ConfigureAwait(false);
         await NoteOriginAsync(options, key).ConfigureAwait(false);
+        var contracts = new RestoredContracts(metadata.Table, parts.WhyMisread);
+        await contracts.AddAsync(_manifest, _targets, isFirst: key == RestoreRecord.First).WaitAsync(stop).ConfigureAwait(false);
         var earlier = record;
         var needsKeys = options.Replace || _targets.Exists(target => !target.Exists);
         var beginsAgain = record.Phase is RestorePhase.Ending && needsKeys;     // the groups may have served since, or were deleted

@@ -31,6 +31,7 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
     private long _census = ClusterRecord.First.Census;      // the copy was read from its beginning after this one
     private long _tick;
     private long _number;
+    private bool _hasCaughtUp;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -134,6 +135,7 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
             settings.Network.UseDoors(node => Door.NameOf(id, node));
         owner.ClusterId = id;
         _copy = answer.Page is { } page ? _copy.With(page) : _copy;
+        _hasCaughtUp |= answer.Page is null or { IsLast: true } && _copy.Cursor > 0;
 
         // A second process with the same name takes the place of a node that answers only when the root has recorded it.
         if (SilenceOf(card.Name) > TicksInRound || _heard[card.Name].Card.Address == card.Address
@@ -176,8 +178,9 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
         if (up.Count == 0)
             trouble = settings.Unreachable(trouble);
         var copy = _copy.Cursor < view.Copy.Cursor ? view.Copy : _copy;     // it serves while the rows are read again
-        if (!ReferenceEquals(copy, view.Copy) || trouble != view.Trouble || !up.SequenceEqual(view.Up))
-            owner.Follow(new ClientView(copy, up, trouble));
+        var hasSameRows = ReferenceEquals(copy, view.Copy) && _hasCaughtUp == view.HasCaughtUp;
+        if (!hasSameRows || trouble != view.Trouble || !up.SequenceEqual(view.Up))
+            owner.Follow(new ClientView(copy, up, trouble) { HasCaughtUp = _hasCaughtUp });
     }
 
     internal sealed record SeedsFound(IReadOnlyList<string> Addresses) : INoSerializationVerificationNeeded;

@@ -59,7 +59,10 @@ internal sealed partial class Greeter
         _report = new OwnReport(local, store, _random, parts.Disk?.Volume);
         _first = new FirstStart(local, _settings, store, Now);
         _hadData = local.IsReleased;
-        Table = new RootTable(node.ClientOf(ReservedGroups.Root), local, page => RunAsync(() => Learn(page)));
+        Table = new RootTable(node.ClientOf(ReservedGroups.Root), () => local.Copy, page => RunAsync(() => Learn(page)))
+        {
+            WhyUnavailable = () => local.Identity is null ? local.Condition : null,
+        };
         Keeper = new RootKeeper(local, Table, parts.Time, node.Jobs);
         Reception = new Reception(parts.Disk!.Cluster, local, _book, node.Jobs);
         local.Refusal = _admission.WhyRefused() ?? WhyOtherId();

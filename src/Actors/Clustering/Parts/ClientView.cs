@@ -8,6 +8,9 @@ namespace Actors.Clustering;
 /// <param name="Trouble">Why no node answers, or why a group cannot be created; usually empty.</param>
 internal sealed record ClientView(RootCopy Copy, IReadOnlyList<NodeId> Up, string Trouble)
 {
+    /// <summary>True from the moment when the copy had all rows of some node.</summary>
+    public bool HasCaughtUp { get; init; }
+
     /// <summary>The nodes that may have copies.</summary>
     public IReadOnlyList<NodeId> Nodes { get; } =
     [

@@ -1,3 +1,4 @@
+using Actors.Backups;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
@@ -49,6 +50,9 @@ internal sealed record NodeParts
     public ClientSettings Client { get; init; } = new();
 
     public BackupPlan Backups { get; init; } = new();
+
+    /// <summary>Why this node's program would misread data that has these contracts; usually null.</summary>
+    public Func<IReadOnlyList<KeptContract>, string?> WhyMisread { get; init; } = _ => null;
 
     /// <summary>How long a node must be down before other nodes take over its copies.</summary>
     public TimeSpan ReplaceAfter { get; init; } = TimeSpan.FromMinutes(5);

@@ -11,10 +11,10 @@ internal sealed record RootRow(string Key, byte[] Value, long Version = 0, long 
     private const int BatchBytes = 32 << 10;
 
     /// <summary>The first rows that fit a message, and at least one.</summary>
-    public static List<RootRow> Batch(IEnumerable<RootRow> rows)
+    public static List<RootRow> Batch(IEnumerable<RootRow> rows, int limit = BatchBytes)
     {
         var bytes = 0;
-        return [.. rows.TakeWhile((row, index) => (bytes += 24 + row.Key.Length + row.Value.Length) <= BatchBytes || index == 0)];
+        return [.. rows.TakeWhile((row, index) => (bytes += 24 + row.Key.Length + row.Value.Length) <= limit || index == 0)];
     }
 
     public static RootRow Read(ref ByteReader r) => new(r.Text(), r.Block().ToArray(), r.Int64(), r.Int64());

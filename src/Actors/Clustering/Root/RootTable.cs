@@ -5,24 +5,34 @@ namespace Actors.Clustering;
 
 /// <summary>Reads and changes the root through its quorum. Each failure is an <see cref="OperationFailedException"/>.</summary>
 /// <param name="group">The client of the root.</param>
-/// <param name="local">What this node knows.</param>
-/// <param name="learn">Adds a page to this node's copy.</param>
-internal sealed class RootTable(IReplicatedGroup group, LocalRoot local, Func<RootPage, Task> learn)
+/// <param name="known">This node's copy.</param>
+/// <param name="learn">Adds a page to that copy.</param>
+internal sealed class RootTable(IReplicatedGroup group, Func<RootCopy> known, Func<RootPage, Task> learn)
 {
+    /// <summary>Why this node cannot ask the root yet; usually null.</summary>
+    public Func<string?> WhyUnavailable { get; init; } = () => null;
+
+    /// <summary>For one task of a client node. It keeps the pages for itself.</summary>
+    public static RootTable OfClient(IReplicatedGroup group, RootCopy copy) => new(group, () => copy, page =>
+    {
+        copy = copy.With(page);
+        return Task.CompletedTask;
+    });
+
     /// <summary>A copy with every change that was made before the call.</summary>
     public async Task<RootCopy> ReadAsync()
     {
-        if (local.Identity is null)
-            throw new OperationFailedException(Outcome.Unavailable, local.Condition);
+        if (WhyUnavailable() is { } reason)
+            throw new OperationFailedException(Outcome.Unavailable, reason);
         while (true)
         {
-            var reply = await group.QueryAsync(RootMachine.After(local.Copy.Cursor)).ConfigureAwait(false);
+            var reply = await group.QueryAsync(RootMachine.After(known().Cursor)).ConfigureAwait(false);
             var page = RootFields.Decode(PayloadOf(reply), RootPage.Read);
             if (page.Cursor < page.After)
                 throw new OperationFailedException(Outcome.Unavailable, "the root was given up by an accepted loss, and does not know yet");
             await learn(page).ConfigureAwait(false);
             if (page.IsLast)
-                return local.Copy;
+                return known();
         }
     }
 

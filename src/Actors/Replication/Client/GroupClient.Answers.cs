@@ -238,7 +238,7 @@ internal sealed partial class GroupClient
         foreach (var call in expired)
             Finish(call, Undecided(call, WhyLate(call)));
         LeaveClosedTarget();
-        if (_whyWaits.Length == 0)
+        if (WhyWaits.Length == 0)
             Resend();
         var hasCommands = _commands.Count + _queue.Count + _postponed.Count > 0;
         if (!hasCommands && _reads.Count == 0 && _statusCalls.Count == 0 && _downloads.IsEmpty)
@@ -279,7 +279,7 @@ internal sealed partial class GroupClient
     }
 
     private string WhyLate(Call call) =>
-        _whyWaits.Length > 0 ? _whyWaits : call.Number == 0 && _whyNoSession.Length > 0 ? _whyNoSession : "no answer in time";
+        WhyWaits.Length > 0 ? WhyWaits : call.Number == 0 && _whyNoSession.Length > 0 ? _whyNoSession : "no answer in time";
 
     /// <summary>True when the target has been silent since it got <paramref name="call"/>, or the registration for which the call waits.</summary>
     private bool HasFoundSilence(Call call)

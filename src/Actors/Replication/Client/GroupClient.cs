@@ -66,6 +66,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private long _nextRead = 1;
     private long _number;                       // of the last message
     private bool _pumping;
+    private bool _awaitsGate;                   // see ContractGate
     private bool _isLossy;                      // according to the group's last answer
 
     public GroupClient(GroupId group, IReadOnlyList<NodeId> nodes, NodeId home, IPeers peers, IClock clock, ClientSettings settings)
@@ -81,12 +82,17 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
         _roundTrip = new RttEstimator(settings.MinRetransmit, initial: 5 * settings.MinRetransmit);
         _target = home.IsNone ? nodes[0] : home;
         _address = peers.AddressOf(Self);
+        _awaitsGate = settings.Gate is { IsOpen: false } && !ReservedGroups.Contains(group);
+        if (_awaitsGate)
+            settings.Gate!.TellWhenOpen(Self);
         _downloads = new AnswerDownloads(group, _address, peers, read => BeginRead(read.Kind, read.Payload, read.Deadline, read.Complete));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     private TimeSpan Now => _clock.Elapsed;
+
+    private string WhyWaits => _awaitsGate && _whyWaits.Length == 0 ? ContractGate.WhyClosed : _whyWaits;
 
     private TimeSpan RetransmitAfter =>
         _settings.MaxRetransmit?.Invoke() is { } limit && limit < _roundTrip.Timeout ? limit : _roundTrip.Timeout;
@@ -117,6 +123,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             case OperatorReply m: OnOperatorReply(m); break;
             case HomeChanged m: OnHomeChanged(m); break;
             case NodesChanged m: OnNodesChanged(m); break;
+            case ContractGateOpened: _awaitsGate = false; Resume(); break;
             case Subscribe m: Context.ActorOf(RemoteWatch.Props(_group, _asked, m, _peers)); break;
             case Unsubscribe: Forward(message); break;
             case AskRevision m: m.Complete(0); break;
@@ -134,8 +141,12 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             _target = _nodes[0];
         _outside.Clear();
         Forward(m);
-        if (!resumes)
-            return;
+        if (resumes)
+            Resume();
+    }
+
+    private void Resume()
+    {
         foreach (var call in Outstanding())
             call.RetryAt = Now;
         _heardUpTo = _number;
@@ -274,7 +285,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private void OnPump()
     {
         _pumping = false;
-        if (_whyWaits.Length > 0)
+        if (WhyWaits.Length > 0)
             return;
         if (MaySendReads)
         {

@@ -39,6 +39,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     private readonly Dictionary<GroupId, List<object>> _kept = [];      // see ForNextRun
     private readonly Dictionary<GroupId, GroupReply> _hopeless = [];    // the answer where no other node can replace a failed replica
     private readonly ILoggingAdapter _logger = Context.GetLogger();
+    private readonly HeldReplicas _held;
     private readonly long _started;
     private long _replicaRun;      // see ReplicationEnvironment.Run
     private int _incarnationsBegun;
@@ -56,6 +57,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             Exceptions = new ExceptionLog(environment.Clock, Logging.GetLogger(Context.System, typeof(ExceptionLog))),
         };
         _client = client;
+        _held = new HeldReplicas(environment.Gate);
         _strikes = environment.RunningCalls is { } calls ? new StrikeReporter(calls, environment.Node, _logger) : null;
         _elsewhere = new GroupsElsewhere(_environment, MachineLevelOf);
         _replicaRun = _run = _started = (Math.Max(environment.Start, environment.Clock.UtcNow.UtcTicks) - DateTimeOffset.UnixEpoch.Ticks) / TimeSpan.TicksPerMillisecond;      // higher than that of any earlier process
@@ -97,6 +99,14 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         foreach (var id in _groups.Keys.ToList())
             Begin(id);
         LookForDoubts();
+        _environment.Gate?.TellWhenOpen(Self);
+    }
+
+    private void OnGateOpened(ContractGateOpened m)
+    {
+        ForwardToReplicas(m);
+        foreach (var group in _held.TakeAll().Where(group => _groups.ContainsKey(group) && !_replicas.ContainsKey(group)))
+            StartReplica(group);
     }
 
     private void LookForDoubts()
@@ -185,6 +195,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case ForClient { Message: Operations.AcceptLoss loss } m: OnRebuild(m.Group, loss); break;
             case ForClient m: ClientOf(m.Group).Tell(m.Message); break;
             case RootChanged m: OnRootChanged(m); break;
+            case ContractGateOpened m: OnGateOpened(m); break;
             case PrefetchOrder: Prefetches.Tell(message); break;
             case StoreWrite: _writer.Tell(message); break;
             case DeleteCopy m: OnDeleteCopy(m); break;
@@ -252,9 +263,10 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
 
     private void StartReplica(GroupId group)
     {
-        if (_storing is not null)
+        var isStopping = _storing is not null;
+        if (isStopping || (!IsDeleted(group) && _held.TryHold(_groups[group])))
         {
-            _replicas.Remove(group);        // the node stops
+            _replicas.Remove(group);
             return;
         }
 

@@ -13,7 +13,12 @@ internal abstract partial class Replica
     public bool LacksTerms => _lookAhead is { LacksTerms: true };
 
     /// <summary>The highest levels that are known to this replica and to every replica that takes entries through it.</summary>
-    protected virtual KnownLevels LevelKnown => new(_environment.LevelKnown, _wanted.MachineLevel, _lookAhead is not null);
+    protected virtual KnownLevels LevelKnown => KeepsLevels
+        ? new(_applier.Level, _applier.MachineLevel, RunsOnce: _applier.OnceFrom > 0)
+        : new(_environment.LevelKnown, _wanted.MachineLevel, _lookAhead is not null);
+
+    /// <summary>The release may still be refused, and a higher level would prevent its rollback. A new group has no earlier one.</summary>
+    private bool KeepsLevels => _environment.Gate is { IsOpen: false } && _applier.Level > GroupLevel.First;
 
     private Execution Execution
     {

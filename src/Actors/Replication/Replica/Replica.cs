@@ -207,6 +207,9 @@ internal abstract partial class Replica
             case PrepareToStop: BeginStop(); break;
             case StoreAndStop: _owesLastFlush = true; break;
 
+            // It has woken an idle group, whose heartbeats then carry the higher levels.
+            case ContractGateOpened: break;
+
             // Heartbeats, elections, views and catch-ups.
             default: DispatchByRole(message); break;
         }

@@ -23,6 +23,7 @@ public sealed class ApplicationSwarm
     private readonly Witness _witness;
     private readonly Customers _customers;
     private readonly Shoppers _shoppers;
+    private readonly Releases? _releases;
     private readonly Random _random;
     private readonly bool _isOrderly;
     private readonly bool _isMixed;
@@ -38,11 +39,15 @@ public sealed class ApplicationSwarm
         _shoppers = new Shoppers(_random, _witness);
         _isOrderly = _random.Next(5) == 0;
         _isMixed = _random.Next(4) == 0;
+        _releases = !_isOrderly && _random.Next(3) == 0 ? new Releases(cluster, _witness) : null;
         var journals = $"akka.persistence.journal.replicated.groups = {_random.Next(1, 3)}";
         cluster.ConfigureServices = services =>
         {
             // Each start draws again, as in a roll-out or a rollback.
-            var declared = services.Select(service => service.ImplementationInstance).OfType<ActorsBuilder>().Single();
+            var instances = services.Select(service => service.ImplementationInstance).ToList();
+            var declared = instances.OfType<ActorsBuilder>().Single();
+            if (instances.OfType<SimulatedNode>().Single() is var node && node != _frontEnd)
+                _releases?.Declare(declared, node);
             declared.DirectCalls = !_isMixed || _random.Next(2) == 0;
             declared.ConfigureAkka(akka => akka.AddHocon(journals, HoconAddMode.Prepend));
             services.AddSingleton(_witness).AddSingleton<ILoggerProvider, InvariantWatch>();
@@ -72,7 +77,7 @@ public sealed class ApplicationSwarm
         var faults = _isOrderly ? 1 : _random.Next(2, 5);
         await _cluster.StartAsync(faults, nodes: _random.Next(6) == 0 ? 4 : 3);
         _frontEnd = _cluster.AddFrontEnd<ApplicationSwarm>("--Shape=front");
-        var changes = _random.Next(4) switch
+        var changes = _releases?.RollOutAndBackAsync() ?? _random.Next(4) switch
         {
             0 => ChangeNodesAsync(),
             1 when !_isOrderly => InterruptJoinAsync(),
@@ -140,7 +145,9 @@ public sealed class ApplicationSwarm
         {
             if (!node.IsRunning)
                 return;
-            if (_random.Next(12) == 0)
+            if (_releases is not null && _random.Next(3) == 0)
+                await _releases.UseAsync(node, ++_numbers);
+            else if (_random.Next(12) == 0)
                 await _shoppers.UseAsync(node, ++_numbers);
             else if (_random.Next(2) == 0)
                 await _customers.UseAsync(node, ++_numbers);
@@ -246,6 +253,8 @@ public sealed class ApplicationSwarm
                 throw new PropertyException("Every Node Hears", $"{deaf} lacks the last broadcast");
         });
         _witness.CheckOrderOfBroadcasts();
+        for (var use = 0; use < 2 && _releases is not null; use++)
+            await _cluster.EventuallyAsync(() => _releases.UseAsync(nodes[0], ++_numbers));
         await _cluster.EventuallyAsync(() => _customers.AuditAsync(nodes[0]));
         await _cluster.EventuallyAsync(() => _shoppers.AuditAsync(nodes[0]));
     }

@@ -1,0 +1,76 @@
+using System.Text;
+using Actors.Backups;
+using Actors.Typed.RoundTrips;
+
+namespace Actors.Contracts;
+
+/// <summary>The JSON shape of a name in this program.</summary>
+internal sealed class Contract
+{
+    /// <summary>A row of the metadata group must fit one message.</summary>
+    private const int MaxBytes = 64 << 10;
+
+    /// <param name="name">Its parts are escaped already.</param>
+    /// <param name="shapes">Null for a codec that is not JSON.</param>
+    /// <param name="site">See <see cref="Site"/>.</param>
+    public Contract(string name, Type type, ValueShapes? shapes, Site site, bool isKey = false)
+    {
+        Site = site;
+        IsKey = isKey;
+        Root = shapes is null ? new SchemaPart(name, new Schema(Schema.Converter)) : new SchemaBuilder(shapes, isKey).PartOf(name, type);
+        if (Encoding.UTF8.GetByteCount(SchemaText.Write(Root)) > MaxBytes)
+            Root = Root with { Schema = new Schema(Schema.TooLarge) };
+        Text = SchemaText.Write(Root);
+    }
+
+    public string Name => Root.Name;
+
+    public SchemaPart Root { get; }
+
+    public string Text { get; }
+
+    /// <summary>Where a change of the whole value is marked as meant.</summary>
+    public Site Site { get; }
+
+    public bool IsKey { get; }
+
+    /// <summary>One line with all changes that would misread data of the kept contracts; null without any.</summary>
+    /// <remarks>A contract that is kept itself has served, so it is not compared. That allows each rollback.</remarks>
+    /// <param name="isReader">True for a thin client, whose release may be older than all kept ones.</param>
+    public static string? WhyMisread(IEnumerable<Contract> own, IEnumerable<KeptContract> kept, bool isReader = false)
+    {
+        const int shown = 5;
+        var shapes = kept.Where(each => each.StoredIn is StoredIn.None).ToLookup(each => each.Name, each => each.Shape);
+        var changes =
+            from contract in own
+            where !shapes[contract.Name].Contains(contract.Text)
+            from shape in shapes[contract.Name]
+            from change in ContractComparison.Conflicts(contract, SchemaText.Read(shape)[0], isReader)
+            select $"the contract '{contract.Name}' has changed: {change}";
+        var lines = changes.Distinct().ToList();
+        var rest = lines.Count > shown ? $"; and {lines.Count - shown} more" : "";
+        return lines.Count == 0 ? null : string.Join("; ", lines.Take(shown)) + rest;
+    }
+
+    public KeptContract KeptFor(string application)
+    {
+        List<string> notCompared = [];
+        HashSet<Schema> seen = [];
+        Visit(Root, "the whole value");
+        return new KeptContract(application, Name, Text) { NotCompared = string.Join(", ", notCompared.Distinct().Take(10)) };
+
+        void Visit(SchemaPart part, string member)
+        {
+            if (!part.Schema.IsCompared)
+                notCompared.Add($"{member} ({part.Schema.Kind})");
+            foreach (var inner in seen.Add(part.Schema) ? part.Schema.Parts : [])
+                Visit(inner, part.Schema.Kind is Schema.Object or Schema.Subtypes ? inner.Name : member);
+        }
+    }
+}
+
+/// <summary>A type, and the name of one of its parts, as a <see cref="ContractChangeAttribute"/> has them.</summary>
+internal sealed record Site(Type Owner, string Name)
+{
+    public bool IsMeant => Schema.MeantChangesOf(Owner).Contains(Name);
+}

@@ -1,0 +1,202 @@
+using Actors.Hosting;
+using Actors.Typed.RoundTrips;
+
+namespace Actors.Contracts;
+
+/// <summary>Finds the changes by which a contract of this program would misread the JSON of a kept one. Each one names its fix.</summary>
+internal sealed class ContractComparison
+{
+    private const string KeyFix = "a key is found by its bytes, so keep its type, and move the items to a collection with a new name";
+
+    /// <summary>Each kind, with the next kinds that read all its values exactly.</summary>
+    private static readonly Dictionary<string, string[]> Wider = new()
+    {
+        [nameof(SByte)] = [nameof(Int16)],
+        [nameof(Byte)] = [nameof(Int16), nameof(UInt16)],
+        [nameof(Int16)] = [nameof(Int32), nameof(Single)],
+        [nameof(UInt16)] = [nameof(Int32), nameof(UInt32), nameof(Single)],
+        [nameof(Int32)] = [nameof(Int64), nameof(Double)],
+        [nameof(UInt32)] = [nameof(Int64), nameof(UInt64), nameof(Double)],
+        [nameof(Int64)] = [nameof(Int128), nameof(Decimal)],
+        [nameof(UInt64)] = [nameof(Int128), nameof(UInt128), nameof(Decimal)],
+        [nameof(Half)] = [nameof(Single)],
+        [nameof(Single)] = [nameof(Double)],
+        [Schema.Set] = [Schema.List],
+    };
+
+    private readonly bool _isKey;
+    private readonly bool _isReader;
+    private readonly HashSet<(Schema Kept, Schema Own)> _comparedSubtypes = [];
+    private readonly List<string> _conflicts = [];
+    private Scope _scope = new();
+
+    private ContractComparison(bool isKey, bool isReader)
+    {
+        _isKey = isKey;
+        _isReader = isReader;
+    }
+
+    /// <param name="isReader">True allows a narrower number too.</param>
+    public static List<string> Conflicts(Contract own, SchemaPart kept, bool isReader = false)
+    {
+        var comparison = new ContractComparison(own.IsKey, isReader);
+        comparison.CompareValue(kept, own.Root, own.Site);
+        return comparison._conflicts;
+    }
+
+    private static bool Widens(string from, string to) => from == to || Wider.GetValueOrDefault(from, []).Any(next => Widens(next, to));
+
+    private static string NameOf(Type type) => KeyedGroup.TextOf(type);
+
+    private static string KindOf(SchemaPart part) => part.IsNullable ? $"{part.Schema.Kind}?" : part.Schema.Kind;
+
+    private static string Listed(IEnumerable<SchemaPart> parts) => string.Join(", ", parts.Select(part => part.Name));
+
+    private static bool IsMember(SchemaPart part) => part.Schema.Kind is not Schema.Subtypes;
+
+    private static string RenameFix(Schema own, SchemaPart lacked, SchemaPart added)
+    {
+        if (own.Kind is Schema.TextEnum)
+            return $"write [JsonStringEnumMemberName(\"{lacked.Name}\")] before {added.Name}";
+        if (own.Kind is Schema.Subtypes)
+            return $"write [JsonDerivedType(typeof({added.Schema.Type?.Name ?? "YourType"}), \"{lacked.Name}\")]";
+
+        // On the parameter of a record, an attribute needs its target.
+        var member = WrittenMember.NameOf(added.Property!);
+        var isPositional = added.Property!.AssociatedParameter is { IsMemberInitializer: false } parameter && parameter.Name == member;
+        return $"write [{(isPositional ? "property: " : "")}JsonPropertyName(\"{lacked.Name}\")] before {member}";
+    }
+
+    private void Refuse(Site site, string change, string fix)
+    {
+        if (_isKey)
+            _conflicts.Add($"{change}: {KeyFix}");
+        else if (!site.IsMeant)
+            _conflicts.Add($"{change}: {fix}, or mark {NameOf(site.Owner)} with [ContractChange(\"{site.Name}\")] if the change is meant");
+    }
+
+    // A member that has moved into another object, or out of it, is lost like a renamed one.
+    private void CompareValue(SchemaPart kept, SchemaPart own, Site site)
+    {
+        var outer = _scope;
+        _scope = new Scope();
+        Compare(kept, own, site);
+        foreach (var lacked in _scope.Lacked)
+        {
+            if (_scope.Added.Find(added => added.Name == lacked.Name) is { } moved)
+                Refuse(lacked, $"{lacked.Name} has moved from {NameOf(lacked.Owner)} to {NameOf(moved.Owner)}", "move it back");
+        }
+
+        _scope = outer;
+    }
+
+    private void Compare(SchemaPart kept, SchemaPart own, Site site)
+    {
+        var isSkipped = site.IsMeant || !kept.Schema.IsCompared || !own.Schema.IsCompared;
+        if (isSkipped && !_isKey)
+            return;
+        if (!Reads(own, kept))
+        {
+            var change = $"'{site.Name}' of {NameOf(site.Owner)} was stored as {KindOf(kept)}, and is {KindOf(own)} now";
+            Refuse(site, change, "keep the old type, and use a new name for the new one");
+            return;
+        }
+
+        var compared = own.Schema.Kind is Schema.Subtypes ? _comparedSubtypes : _scope.Compared;
+        if (!compared.Add((kept.Schema, own.Schema)))
+            return;
+        switch (own.Schema.Kind)
+        {
+            case Schema.Enum:
+                CompareNumbers(kept.Schema, own.Schema);
+                break;
+            case Schema.Object or Schema.Subtypes or Schema.TextEnum:
+                CompareNames(kept.Schema, own.Schema);
+                CompareShared(kept.Schema, own.Schema, part => new Site(own.Schema.Type!, part.Name));
+                break;
+            default:
+                CompareShared(kept.Schema, own.Schema, _ => site);
+                break;
+        }
+    }
+
+    private bool Reads(SchemaPart own, SchemaPart kept)
+    {
+        if (_isReader)
+            return Widens(kept.Schema.Kind, own.Schema.Kind) || Widens(own.Schema.Kind, kept.Schema.Kind);
+        return Widens(kept.Schema.Kind, own.Schema.Kind) && (own.IsNullable || !kept.IsNullable);
+    }
+
+    private void CompareShared(Schema kept, Schema own, Func<SchemaPart, Site> siteOf)
+    {
+        foreach (var (keptPart, ownPart) in kept.Parts.Join(own.Parts, part => part.Name, part => part.Name, (a, b) => (a, b)))
+        {
+            if (own.Kind is Schema.Subtypes)
+                CompareValue(keptPart, ownPart, siteOf(ownPart));
+            else
+                Compare(keptPart, ownPart, siteOf(ownPart));
+        }
+    }
+
+    private void CompareNumbers(Schema kept, Schema own)
+    {
+        var type = NameOf(own.Type!);
+        foreach (var value in kept.Parts)
+        {
+            var number = value.Schema.Kind;
+            var namesake = own.Parts.Find(each => each.Name == value.Name);
+            var successor = own.Parts.Find(each => each.Schema.Kind == number);
+            var isAlias = kept.Parts.Exists(each => each.Name == successor?.Name && each.Schema.Kind == number);
+            if (namesake?.Schema.Kind == number || (namesake is null && (successor is null || isAlias)))
+                continue;
+            var change = $"{type}.{value.Name} was stored as {number}, which is {successor?.Name ?? "no value"} now";
+            Refuse(new Site(own.Type!, value.Name), change, $"keep {value.Name} = {number}");
+        }
+    }
+
+    private void CompareNames(Schema kept, Schema own)
+    {
+        var type = NameOf(own.Type!);
+        if (_isKey && own.Kind is Schema.Object && Listed(kept.Parts) != Listed(own.Parts))
+        {
+            _conflicts.Add($"the key {type} had the members ({Listed(kept.Parts)}), and has ({Listed(own.Parts)}): {KeyFix}");
+            return;
+        }
+
+        var lacked = kept.Parts.ExceptBy(own.Parts.Select(part => part.Name), part => part.Name).ToList();
+        var added = own.Parts.ExceptBy(kept.Parts.Select(part => part.Name), part => part.Name).Where(IsMember).ToList();
+        lacked.RemoveAll(part => !_isKey && SiteOf(part).IsMeant);
+        if (lacked.Find(part => !IsMember(part)) is { } subtypes)
+            Refuse(SiteOf(subtypes), $"{type} has lost its subtypes ({Listed(subtypes.Schema.Parts)})", "keep each [JsonDerivedType]");
+        foreach (var part in own.Parts.Where(IsNewlyRequired))
+            Refuse(SiteOf(part), $"{type} requires {part.Name}, which stored values lack", "let JSON read it without that");
+
+        lacked.RemoveAll(part => !IsMember(part));
+        if (lacked is [var first, ..] && added.Count > 0)
+        {
+            var fix = RenameFix(own, first, added.Find(part => KindOf(part) == KindOf(first)) ?? added[0]);
+            Refuse(SiteOf(first), $"{type} lacks the stored {Listed(lacked)}, and has the new {Listed(added)}", fix);
+        }
+        else if (own.Kind is Schema.Object)
+        {
+            _scope.Lacked.AddRange(lacked.Select(SiteOf));
+            _scope.Added.AddRange(added.Select(SiteOf));
+        }
+
+        Site SiteOf(SchemaPart part) => new(own.Type!, part.Name);
+
+        // A class that was not abstract has stored its own values without a discriminator.
+        bool IsNewlyRequired(SchemaPart part) =>
+            part.IsRequired && !kept.Parts.Exists(other => other.Name == part.Name && (other.IsRequired || IsMember(part)));
+    }
+
+    /// <summary>The objects in a whole value, or in one of its subtypes.</summary>
+    private sealed class Scope
+    {
+        public HashSet<(Schema Kept, Schema Own)> Compared { get; } = [];
+
+        public List<Site> Lacked { get; } = [];
+
+        public List<Site> Added { get; } = [];
+    }
+}

@@ -1,0 +1,126 @@
+using Actors.Backups;
+using Actors.Clustering;
+using Actors.Hosting;
+using Actors.Hosting.Clients;
+using Actors.Replication;
+using Akka.Actor;
+using Akka.Event;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+
+namespace Actors.Contracts;
+
+/// <summary>Lets a release serve only if it reads the cluster's history right, and ends its process otherwise.</summary>
+internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLifetime? host) : NodeFeature, IComparesContracts
+{
+    private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    private ExtendedActorSystem _system = null!;
+    private ILoggingAdapter _log = null!;
+    private Lazy<List<Contract>> _own = null!;
+    private StoredNames _stored = null!;
+    private ContractAdmission? _admission;
+    private volatile MisreadWatch? _watch;
+    private volatile string? _refusal;
+    private long _comparedUpTo;
+
+    public ContractGate Gate { get; } = new();
+
+    public IReadOnlyList<Contract> Own => _own.Value;
+
+    /// <inheritdoc cref="ContractAdmission.RecordedAt"/>
+    public long RecordedAt => _admission?.RecordedAt ?? 0;
+
+    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Store, Prepare), StartStep.In(NodeStage.Replication, Start)];
+
+    public override IEnumerable<FeatureCheck> HealthChecks => [new("contracts", Check)];
+
+    public override string? WhyShutOut(ActorSystem system) => _refusal ?? (Gate.IsOpen ? null : ContractGate.WhyClosed);
+
+    /// <summary>False while a thin client has not compared its contracts with all that a node has recorded.</summary>
+    /// <param name="recordedAt">The node's <see cref="RecordedAt"/>.</param>
+    public bool MayCall(long recordedAt) =>
+        Gate.IsOpen && _refusal is null && (!declared.IsThinClient || Volatile.Read(ref _comparedUpTo) >= recordedAt);
+
+    public string? WhyMisread(IReadOnlyList<KeptContract> kept) =>
+        Contract.WhyMisread(Own, kept.Where(contract => contract.Application == _system.Name));
+
+    public void NoteStored(string name, StoredIn place) => _stored.Note(name, place);
+
+    public void NoteRead(string name, ReadOnlyMemory<byte> json) => _watch?.Check(name, json);
+
+    private void Prepare(ExtendedActorSystem system)
+    {
+        _system = system;
+        _log = Logging.GetLogger(system, typeof(ContractFeature));
+        _own = new(new DeclaredContracts(declared, system, _log).All);
+        _stored = new StoredNames(system.Name, declared.Codec.Declared!.Types.Select(type => type.Name));
+
+        // A node in memory has no history of other releases.
+        if (NodePlan.Of(system).Kind is NodeKind.Test)
+            Gate.Open();
+    }
+
+    // The constructors of state machines may wait for this start, so the jobs leave its thread.
+    private void Start(ExtendedActorSystem system)
+    {
+        var node = IHostedNode.Of(system).Node;
+        if (node is DiskNode { Root: null })
+            Gate.Open();
+        if (!Gate.IsOpen)
+            node.Jobs.Start("compare the contracts", stop => Task.Run(() => CompareAsync(stop), stop));
+
+        Task CompareAsync(CancellationToken stop) => declared.IsThinClient ? FollowAsync(stop) : AdmitAsync(node, stop);
+    }
+
+    private async Task AdmitAsync(ClusterNode node, CancellationToken stop)
+    {
+        _watch = new MisreadWatch(Own, _log);
+        _admission = new ContractAdmission(node, TableOf(node), _system.Name, Own, Gate);
+        if (await _admission.RunAsync(stop).ConfigureAwait(false) is { } refusal)
+            Refuse(refusal);
+        else
+            node.Jobs.Repeat("record the stored names", Interval, _ => _stored.RecordAsync(TableOf(node), node.Metadata));
+    }
+
+    private static RootTable TableOf(ClusterNode node) =>
+        node.Root?.Table ?? RootTable.OfClient(node.ClientOf(ReservedGroups.Root), node.Metadata);
+
+    // A thin client records nothing. It compares again whenever the nodes have recorded more.
+    private async Task FollowAsync(CancellationToken stop)
+    {
+        var client = ClientExtension.Of(_system).Client;
+        var own = Own;
+        for (; _refusal is null; await Task.Delay(Gate.IsOpen ? Interval : StartInterval, stop).ConfigureAwait(false))
+        {
+            if (client.View is not { HasCaughtUp: true, Copy: var copy } || copy.Cursor == _comparedUpTo)
+                continue;
+            if (Contract.WhyMisread(own, ContractAdmission.KeptIn(copy, _system.Name), isReader: true) is { } refusal)
+            {
+                Refuse(refusal);
+                return;
+            }
+
+            Volatile.Write(ref _comparedUpTo, copy.Cursor);
+            Gate.Open();
+        }
+    }
+
+    private void Refuse(string refusal)
+    {
+        var plan = NodePlan.Of(_system);
+        _refusal = plan.Kind is NodeKind.Development
+            ? $"{refusal}; to begin without the old data, delete {Path.GetFullPath(plan.Settings!.DataDirectory)}"
+            : refusal;
+        RefusedProcess.End(host, _log, _refusal);
+    }
+
+    private HealthCheckResult Check(ActorSystem system)
+    {
+        if (WhyShutOut(system) is { } why)
+            return HealthCheckResult.Unhealthy(why);
+        var incomplete = declared.IsThinClient ? null : _stored.WhyIncomplete(IHostedNode.Of(system).Node.Metadata);
+        return incomplete is null ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(incomplete);
+    }
+}

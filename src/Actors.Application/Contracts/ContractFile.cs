@@ -1,0 +1,67 @@
+using Actors.Backups;
+using Actors.Contracts;
+using Actors.Hosting;
+using Akka.Actor;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Actors;
+
+/// <summary>Compares an application's contracts with a checked-in file, by the rules of the cluster. Call it in a test.</summary>
+public static class ContractFile
+{
+    private const string Variable = "UPDATE_CONTRACTS";
+
+    private const string Header = """
+        # The JSON that this application has stored and sent. A name appears once for each of its versions.
+        # To add a change, run: dotnet test -e UPDATE_CONTRACTS=1. Remove a version only if no cluster has it.
+
+        """;
+
+    /// <summary>Throws unless the application fits each contract in the file, and the file has all of the application's.</summary>
+    /// <remarks>With the environment variable <c>UPDATE_CONTRACTS=1</c>, it adds the new contracts, if they fit.</remarks>
+    /// <param name="services">The services of the started application, usually with a test node.</param>
+    /// <param name="path">The file. A relative path begins at the host's content root, which is the application's folder.</param>
+    /// <exception cref="InvalidOperationException">One line with the changes, and their fixes.</exception>
+    public static void Verify(IServiceProvider services, string path)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentException.ThrowIfNullOrEmpty(path);
+        var feature = (services.GetService<ActorSystem>() is { } system ? NodePlan.Of(system).Find<ContractFeature>() : null)
+            ?? throw new InvalidOperationException("these services have no contracts: pass those of a host with AddActors");
+        var file = Path.GetFullPath(path, services.GetRequiredService<IHostEnvironment>().ContentRootPath);
+        Verify(feature.Own, file, updates: Environment.GetEnvironmentVariable(Variable) is not (null or "" or "0" or "false"));
+    }
+
+    internal static void Verify(IReadOnlyList<Contract> own, string path, bool updates)
+    {
+        var kept = Read(path);
+        if (Contract.WhyMisread(own, kept) is { } refusal)
+            throw new InvalidOperationException($"a cluster with the contracts of {path} would refuse this release: {refusal}");
+        var added = own.ExceptBy(kept.Select(each => each.Shape), contract => contract.Text).ToList();
+        if (added.Count == 0)
+            return;
+        if (!updates)
+        {
+            var names = string.Join(", ", added.Select(contract => $"'{contract.Name}'").Distinct());
+            throw new InvalidOperationException($"{path} lacks the new contracts of {names}: run 'dotnet test -e {Variable}=1'");
+        }
+
+        var all = kept.Concat(added.Select(contract => contract.KeptFor(application: "")))
+            .OrderBy(each => each.Name, StringComparer.Ordinal);
+        File.WriteAllText(path, string.Join('\n', all.Select(each => each.Shape).Prepend(Header.ReplaceLineEndings("\n"))));
+    }
+
+    private static List<KeptContract> Read(string path)
+    {
+        try
+        {
+            var roots = SchemaText.Read(File.Exists(path) ? File.ReadAllText(path) : "");
+            return roots.ConvertAll(root => new KeptContract(Application: "", root.Name, SchemaText.Write(root)));
+        }
+        catch (FormatException e)
+        {
+            throw new InvalidOperationException($"{path}: {e.Message}", e);
+        }
+    }
+}

@@ -1,0 +1,77 @@
+using System.Reflection;
+using Actors.Hosting;
+using Actors.Hosting.NamedTypes;
+using Actors.Typed;
+using Akka.Actor;
+using Akka.Event;
+
+namespace Actors.Contracts;
+
+/// <summary>Collects the contracts of this program: those of its named types, and those of its typed state machines.</summary>
+internal sealed class DeclaredContracts(ActorsBuilder declared, ActorSystem system, ILoggingAdapter log)
+{
+    private static readonly Assembly[] Library = [typeof(object).Assembly, typeof(ActorSystem).Assembly, typeof(NodePlan).Assembly];
+
+    /// <summary>In the order of their names.</summary>
+    public List<Contract> All() =>
+        [.. OfNamedTypes().Concat(OfMachines()).DistinctBy(each => each.Text).OrderBy(each => each.Text, StringComparer.Ordinal)];
+
+    private static bool IsReplyOf(Type request, Type reply) => request.GetInterfaces().Any(each =>
+        each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IRequest<>) && each.GenericTypeArguments[0] == reply);
+
+    private IEnumerable<Contract> OfNamedTypes()
+    {
+        // A changed state outdates its snapshots. But a state that is also a reply travels, and is stored for repetitions.
+        var types = declared.Codec.Declared!.Types;
+        var replayed = declared.Durable.Values.Select(entity => entity.Class.State.Type)
+            .Where(state => !declared.Topics.Values.Any(topic => state.IsAssignableTo(topic.Messages)))
+            .Where(state => !types.Any(request => IsReplyOf(request.Type, state)))
+            .ToHashSet();
+        return
+            from named in types
+            where !Library.Contains(named.Type.Assembly) && !replayed.Contains(named.Type)
+            group named by named.Options into ofCall
+            let shapes = NamedJson.Create(ofCall.Key).Shapes
+            from named in ofCall
+            select new Contract(SchemaText.Escape(named.Name), named.Type, shapes, new Site(named.Type, named.Name));
+    }
+
+    private IEnumerable<Contract> OfMachines()
+    {
+        var settings = NodePlan.Of(system).Settings;
+        IEnumerable<(string Name, Func<object> Create)> machines =
+        [
+            .. from each in settings?.Groups ?? [] select (each.Id.Value, (Func<object>)each.StateMachine),
+            .. from each in settings?.Keyspaces ?? [] select (each.Name, (Func<object>)each.StateMachine),
+            .. from each in FeatureGroup.AllOf(system)
+               where each.Machine.IsAssignableTo(typeof(IEmitsEffects)) && !Library.Contains(each.Machine.Assembly)
+               select (each.Name, (Func<object>)(() => each.Create(system))),
+        ];
+        var held = machines.SelectMany(machine => Guarded(machine.Name, () =>
+            machine.Create() is IEmitsEffects typed ? MachineContracts.Of(machine.Name, typed) : []));
+
+        // A client has only the commands of the groups that it calls.
+        var called =
+            from each in settings is null ? IHostedNode.Of(system).GroupKeys.ToList() : []
+            where each.Value.Codec is not null
+            let command = each.Key.GenericTypeArguments[0]
+            from contract in Guarded(
+                each.Value.Name, () => [MachineContracts.OfValue(each.Value.Name, "command", command, each.Value.Codec!(), command)])
+            select contract;
+        return held.Concat(called);
+    }
+
+    // A class that cannot be created, or a type that JSON refuses, must fail only its own group.
+    private List<Contract> Guarded(string group, Func<IEnumerable<Contract>> find)
+    {
+        try
+        {
+            return [.. find()];
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            log.Warning("the contracts of the state machine of '{0}' are not compared: {1}", group, e.Message);
+            return [];
+        }
+    }
+}

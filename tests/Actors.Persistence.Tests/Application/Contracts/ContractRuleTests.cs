@@ -1,0 +1,161 @@
+using System.Reflection;
+using Actors.Contracts;
+using Microsoft.CodeAnalysis;
+
+namespace Actors.Persistence.Tests.Application.Contracts;
+
+/// <summary>The table of the manual, change by change. The type <c>T</c> has the contract.</summary>
+[Gate]
+public sealed class ContractRuleTests
+{
+    private const string Shapes = """[JsonDerivedType(typeof(A), "a")] abstract record B; record A(int X) : B; record T(B Shape);""";
+    private const string AsText = "[JsonConverter(typeof(JsonStringEnumConverter))]";
+    private const string Converter = """
+        class C : JsonConverter<int> {
+            public override int Read(ref Utf8JsonReader r, Type t, JsonSerializerOptions o) => 0;
+            public override void Write(Utf8JsonWriter w, int v, JsonSerializerOptions o) => w.WriteStringValue("");
+        }
+        """;
+
+    private static readonly string Customers = Machine("""Dictionary<K, V>("all")""", "record K(string Shop, int No); record V(string Name);");
+
+    /// <summary>The releases in their order, and a part of the refusal of the last one.</summary>
+    private static readonly Dictionary<string, (string[] Releases, string? Refusal)> Changes = new()
+    {
+        ["a new member"] = (["record T(int A);", "record T(int A, string B = null);"], null),
+        ["a removed member"] = (["record T(int A, int B);", "record T(int A);"], null),
+        ["reordered members in a renamed class"] = (["record I(int A, int B); record T(I I);", "record J(int B, int A); record T(J I);"], null),
+        ["wider numbers"] = (["record T(int A, float B, long C, int D);", "record T(long A, double B, decimal C, int? D);"], null),
+        ["a new last value of an enum"] = (["enum K { In, Out } record T(K K);", "enum K { In, Out, Fee } record T(K K);"], null),
+        ["a new subtype"] = ([Shapes, Shapes.Replace("\"a\")", "\"a\"), JsonDerivedType(typeof(C), \"c\")") + "record C : B;"], null),
+        ["an array that becomes a list"] = (["record T(int[] A);", "record T(List<int> A);"], null),
+        ["a new computed member"] = (["record T(int A, int B);", "record T(int A) { public int C => A; }"], null),
+        ["an inserted value of an enum as text"] = ([$"enum K {{ In, Out }} record T([property: {AsText[1..]} K? K);",
+            $"{AsText} enum K {{ In, Fee, Out }} record T(K? K);"], null),
+        ["a converter"] = (["record T(string A);", Converter + "record T([property: JsonConverter(typeof(C))] int? A);"], null),
+        ["a rollback after a wider number"] = (["record T(int A);", "record T(long A, int B);", "record T(int A);"], null),
+        ["a rollback after a meant change"] = (["record T(int A);", "[ContractChange(\"A\")] record T(string B);", "record T(int A);"], null),
+        ["a type that contains itself"] = (["record T(T Next, int A);", "record T(U Next, int A); record U(T Next, int A, int B);"], null),
+        ["a renamed member"] = (["record T(int Cents);", "record T(int Amount);"],
+            "the contract 'paid' has changed: T lacks the stored Cents, and has the new Amount: write "
+            + "[property: JsonPropertyName(\"Cents\")] before Amount, or mark T with [ContractChange(\"Cents\")] if the change is meant"),
+        ["the fix of a renamed member"] = (["record T(int Cents);", "record T([property: JsonPropertyName(\"Cents\")] int Amount);"], null),
+        ["a renamed property in a list"] = (["record T(L[] All); class L { public int Cents { get; set; } }",
+            "record T(L[] All); class L { public int Sum { get; set; } }"], "write [JsonPropertyName(\"Cents\")] before Sum"),
+        ["a rename in two releases"] = (["record T(int A);", "record T(int A, int B);", "record T(int B);"], "lacks the stored A"),
+        ["a meant rename"] = (["record T(int Cents);", "[ContractChange(\"Cents\")] record T(int Amount);"], null),
+        ["a mistake beside a meant change"] = (["record T(int A, int B);", "[ContractChange(\"A\")] record T(int C, int D);"], "stored B"),
+        ["a member that moves outwards"] = (["record P(int A, int B); record T(P P);", "record P(int A); record T(P P, int B);"],
+            "B has moved from P to T"),
+        ["another kind"] = (["record T(int A);", "record T(string A);"], "'A' of T was stored as Int32, and is String now"),
+        ["a narrower number"] = (["record T(long[] A);", "record T(double[] A);"], "'A' of T was stored as Int64, and is Double now"),
+        ["a number that may no longer be null"] = (["record T(int? A);", "record T(int A);"], "as Int32?, and is Int32 now"),
+        ["a list that becomes a set"] = (["record T(int[] A);", "record T(HashSet<int> A);"], "as list, and is set now"),
+        ["a new required member"] = (["record T;", "record T { public required int A { get; init; } }"], "T requires A"),
+        ["an inserted value of an enum"] = (["enum K { In, Out } record T(K K);", "enum K { In, Fee, Out } record T(K K);"],
+            "K.Out was stored as 1, which is Fee now: keep Out = 1"),
+        ["the fix of an inserted value"] = (["enum K { In, Out } record T(K K);", "enum K { In, Fee = 2, Out = 1 } record T(K K);"], null),
+        ["a meant name of a value"] = (["enum K { In } record T(K K);", "[ContractChange(\"In\")] enum K { Up } record T(K K);"], null),
+        ["a renamed enum value as a key"] = (["enum K { In } record T(Dictionary<K, int> M);",
+            "[ContractChange(\"Other\")] enum K { Up } record T(Dictionary<K, int> M);"], "[JsonStringEnumMemberName(\"In\")] before Up"),
+        ["a renamed subtype"] = ([Shapes, Shapes.Replace("\"a\"", "\"b\"")], "write [JsonDerivedType(typeof(A), \"a\")]"),
+        ["a renamed member of a subtype"] = ([Shapes, Shapes.Replace("int X", "int Y")], "A lacks the stored X"),
+        ["lost subtypes"] = ([Shapes, "record B; record T(B Shape);"], "B has lost its subtypes (a)"),
+        ["a class that becomes abstract"] = (["record B; record T(B Shape);", Shapes], "B requires $type"),
+        ["a new member of a stored value"] = ([Customers, Customers.Replace("string Name", "string Name, int Age")], null),
+        ["a renamed member of a stored value"] = ([Customers, Customers.Replace("string Name", "string Title")],
+            "the contract 'main/dictionary/all/value' has changed: V lacks the stored Name"),
+        ["a renamed member of a command"] = ([Customers, Customers.Replace("int Count", "int Size")], "'main/command' has changed"),
+        ["reordered members of a key"] = ([Customers, Customers.Replace("string Shop, int No", "int No, string Shop")],
+            "the key K had the members (Shop, No), and has (No, Shop)"),
+        ["a meant new member of a key"] = ([Customers, Customers.Replace("record K(", "[ContractChange(\"A\")] record K(int A, ")], "the key K"),
+        ["a computed member of a key"] = ([Customers, Customers.Replace("int No);", "int No) { public int A => 1; }")], "the key K"),
+        ["a new key in a new collection"] = ([Customers, Customers.Replace("\"all\"", "\"all2\"").Replace("int No", "Guid No")], null),
+        ["another kind in a set"] = ([Machine("""Set<int>("a")"""), Machine("""Set<string>("a")""")], "a key is found by its bytes"),
+        ["another kind in a lambda"] = ([Machine("""new Func<object>(() => List<int>("a"))"""), Machine("""List<string>("a")""")],
+            "'a' of T was stored as Int32"),
+        ["a meant kind of a list"] = ([Machine("""List<int>("a")"""), "[ContractChange(\"a\")]" + Machine("""List<string>("a")""")], null),
+        ["a value in a collection with a computed name"] = ([Machine("""List<V>($"a{c}")""", "record V(int A);"),
+            Machine("""List<V>($"a{c}")""", "record V(int B);")], "V lacks the stored A"),
+    };
+
+    private static readonly Lazy<Assembly> Compiled = new(() => CompiledCode.Of(
+        string.Concat(Changes.Values.Index().SelectMany(change => change.Item.Releases.Select((source, release) =>
+            $"namespace C{change.Index}R{release} {{ {source} }}\n"))),
+        OptimizationLevel.Release));
+
+    public static TheoryData<string> Names => [.. Changes.Keys];
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public void A_change_starts_or_is_refused_with_its_fix(string change)
+    {
+        var refusal = CompiledCode.RefusalOf(TypesOf(change));
+
+        if (Changes[change].Refusal is { } expected)
+            Assert.Contains(expected, refusal, StringComparison.Ordinal);
+        else
+            Assert.Null(refusal);
+    }
+
+    [Fact]
+    public void A_member_with_a_converter_of_its_own_is_listed_as_not_compared() =>
+        Assert.Equal("A (own-converter)", CompiledCode.ContractsOf(TypesOf("a converter")[1])[0].KeptFor("shop").NotCompared);
+
+    [Fact]
+    public void A_thin_client_may_have_a_narrower_number_than_the_nodes()
+    {
+        var releases = TypesOf("wider numbers").Select(CompiledCode.ContractsOf).ToList();
+
+        Assert.Null(Contract.WhyMisread(releases[0], [releases[1][0].KeptFor("shop")], isReader: true));
+    }
+
+    [Fact]
+    public void A_contract_that_would_not_fit_a_message_is_listed_as_too_large()
+    {
+        var values = string.Join(',', Enumerable.Range(0, 5_000).Select(number => $"Value{number}"));
+
+        var contract = CompiledCode.ContractsOf(CompiledCode.Of($"enum T {{ {values} }}").GetType("T")!)[0];
+
+        Assert.Equal("the whole value (too-large)", contract.KeptFor("shop").NotCompared);
+    }
+
+    [Fact]
+    public void A_file_of_contracts_refuses_a_rename_and_takes_an_addition_only_by_an_update()
+    {
+        var file = Path.GetTempFileName();
+        try
+        {
+            var types = TypesOf("a rename in two releases").Select(CompiledCode.ContractsOf).ToList();
+            ContractFile.Verify(types[0], file, updates: true);
+            ContractFile.Verify(types[0], file, updates: false);
+            Assert.Contains("run 'dotnet test -e UPDATE_CONTRACTS=1'", FailureOf(types[1], updates: false), StringComparison.Ordinal);
+            ContractFile.Verify(types[1], file, updates: true);
+            var text = File.ReadAllText(file);
+            Assert.EndsWith("\n\npaid: object\n  A: Int32\n\npaid: object\n  A: Int32\n  B: Int32\n", text, StringComparison.Ordinal);
+
+            Assert.Contains("lacks the stored A", FailureOf(types[2], updates: true), StringComparison.Ordinal);
+            Assert.Equal(text, File.ReadAllText(file));
+
+            File.WriteAllText(file, text.Replace("\n", " \r\n").Replace("  ", "\t").TrimEnd(), System.Text.Encoding.Unicode);
+            ContractFile.Verify(types[1], file, updates: false);
+            File.AppendAllText(file, "\n<<<<<<< HEAD", System.Text.Encoding.Unicode);
+            Assert.Contains("line 10 is no part of a contract", FailureOf(types[1], updates: true), StringComparison.Ordinal);
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+
+        string FailureOf(List<Contract> own, bool updates) =>
+            Assert.Throws<InvalidOperationException>(() => ContractFile.Verify(own, file, updates)).Message;
+    }
+
+    private static string Machine(string collection, string types = "") => $$"""
+        class T : StateMachine<Command, int> { protected override int Apply(Command c) => {{collection}}.GetHashCode(); }
+        record Command(int Count); {{types}}
+        """;
+
+    private static Type[] TypesOf(string change) =>
+        [.. Changes[change].Releases.Select((_, release) => Compiled.Value.GetType($"C{Changes.Keys.ToList().IndexOf(change)}R{release}.T")!)];
+}

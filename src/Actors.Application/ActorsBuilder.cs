@@ -4,6 +4,7 @@ using Actors.Broadcast;
 using Actors.Delivery;
 using Actors.Durable;
 using Actors.Hosting;
+using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
 using Actors.Persistence.Projections;
 using Actors.Replication;
@@ -91,6 +92,8 @@ public sealed class ActorsBuilder
     internal NamedAssemblies Assemblies { get; } = new();
 
     internal NamedTypeOptions Names { get; } = new() { Strict = true };
+
+    internal Upgrades Upgrades { get; } = new();
 
     internal List<Action<ReplicationOptions, IServiceProvider>> NodeSteps { get; } = [];
 
@@ -207,6 +210,23 @@ public sealed class ActorsBuilder
         ArgumentNullException.ThrowIfNull(assembly);
         Assemblies.Add(assembly);
         return this;
+    }
+
+    /// <summary>Replaces a type of event, snapshot, message, timer or effect. Readers get the new type; the stored data stays.</summary>
+    /// <remarks>
+    /// It serves entities, and the persistent actors, projections and queries of replicated journals. Upgrades can be chained. An entity
+    /// that has a handler for the old type itself still gets such messages. Each added or removed upgrade outdates the entities' snapshots.
+    /// </remarks>
+    /// <example><code>Upgrade&lt;PricedV1, Priced&gt;(old => new Priced(old.Euros * 100))</code></example>
+    /// <param name="upgrade">It runs for each read, also on several threads, and must always give the same result for a value.</param>
+    /// <exception cref="ConfigurationException">
+    /// A type lacks a <see cref="NameAttribute"/>, the old one has an upgrade already, the upgrades form a cycle, or a reply changes.
+    /// </exception>
+    public ActorsBuilder Upgrade<TOld, TNew>(Func<TOld, TNew> upgrade) where TOld : notnull where TNew : notnull
+    {
+        ArgumentNullException.ThrowIfNull(upgrade);
+        Upgrades.Add(NamedUpgrade.Of(upgrade));
+        return AddNamedTypes(typeof(TOld).Assembly).AddNamedTypes(typeof(TNew).Assembly);
     }
 
     /// <summary>Changes how the types with a <see cref="NameAttribute"/> are written. They are strict by default.</summary>

@@ -39,6 +39,7 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
             akka.AddHocon(Defaults, HoconAddMode.Append).WithHostLogging(_loggers);
         declared.Codec.Declared = declared.Assemblies.Declare(akka, declared.Names, writesPlainValues: _needsNames);
         declared.Codec.Declared.RequiresNames = declared.RequireNames;
+        akka.AddSetup(declared.Upgrades);
         if (declared.RestrictRemoting)
             akka.WithRestrictedRemoting();
     }

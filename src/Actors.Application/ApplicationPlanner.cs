@@ -76,6 +76,8 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
         _mistakes.Check(() => _plan = _isTool ? _choice.AddTo(_plan, Config.Empty) : _choice.AddThinClientTo(_plan));
         if (declared.Features.Count + declared.EffectHandlers.Count + declared.Imports.Count > 0 || declared.Journal is not null)
             _mistakes.Add("a thin client runs no entities, projections, effects or journal: declare them in AddActors on the nodes");
+        if (!declared.Upgrades.IsEmpty)
+            _mistakes.Add("a thin client reads nothing that Upgrade acts on: call it in AddActors on the nodes");
     }
 
     private void AddGatewayAndTopics()

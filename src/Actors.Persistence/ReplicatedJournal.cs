@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Actors.Hosting.NamedTypes;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Akka.Actor;
@@ -18,6 +19,7 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
 {
     private readonly PluginData _data;
     private readonly PayloadCodec _codec;
+    private readonly Upgrades _upgrades = Upgrades.Of(Context.System);
     private readonly PendingChanges _pending = new();
     private readonly WriteReplies _replies = new(Context.Self);
     private readonly Func<EncodedWrite, Task> _write;
@@ -82,6 +84,12 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     /// <remarks>Akka would also reject an event whose adapter fails, and the actor would continue after a gap in its numbers.</remarks>
     protected override bool AroundReceive(Receive receive, object message)
     {
+        if (message is ReplayMessages replay && !_upgrades.IsEmpty)
+        {
+            var actor = new UpgradingRef(replay.PersistentActor, _upgrades);
+            message = new ReplayMessages(replay.FromSequenceNr, replay.ToSequenceNr, replay.Max, replay.PersistenceId, actor);
+        }
+
         switch (message)
         {
             case EncodedWrite write: Serve(write); return true;
@@ -126,6 +134,8 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     {
         try
         {
+            if (!_upgrades.IsEmpty && request.ActorInstanceId != PluginClient.CopyInstance)
+                RequireNewestTypes(request);
             List<AtomicWrite> adapted;
             lock (_data.Adapting)
                 adapted = [.. PreparePersistentBatch(request.Messages)];
@@ -137,6 +147,15 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
         {
             return new EncodedWrite(request, Batch: default, e);
         }
+    }
+
+    /// <summary>The callback of <c>Persist</c> would get the old event, and a recovery the new one. So the states could differ.</summary>
+    private void RequireNewestTypes(WriteMessages request)
+    {
+        var events = request.Messages.OfType<AtomicWrite>().SelectMany(write => (IEnumerable<IPersistentRepresentation>)write.Payload);
+        var types = events.Select(each => (each.Payload is Tagged tagged ? tagged.Payload : each.Payload).GetType());
+        if (types.FirstOrDefault(_upgrades.Replaces) is { } old)
+            throw new ArgumentException($"{old.Name} has an upgrade, and is not stored: persist {_upgrades.ChainFrom(old).Last().Name}");
     }
 
     private Task StartWrite(EncodedWrite write)

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Actors.Hosting.NamedTypes;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
@@ -10,6 +11,7 @@ public sealed class ReplicatedSnapshotStore : SnapshotStore
 {
     private readonly PluginData _data;
     private readonly PayloadCodec _codec;
+    private readonly Upgrades _upgrades = Upgrades.Of(Context.System);
 
     /// <summary>Akka.Persistence creates it, with the settings of the plugin.</summary>
     public ReplicatedSnapshotStore(Config config)
@@ -84,7 +86,7 @@ public sealed class ReplicatedSnapshotStore : SnapshotStore
     {
         try
         {
-            return _codec.Decode(content);
+            return _upgrades.ToNewest(_codec.Decode(content));
         }
         catch (Exception e)
         {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using Actors.Hosting.NamedTypes;
 using Actors.Typed;
 using Actors.Typed.RoundTrips;
 using Akka.Configuration;
@@ -31,6 +32,7 @@ internal sealed class EntityClass
         IdType = IdTypes.Of(type);
         State = new StateType(LastArgumentOf(typeof(Entity<>))!);
         _contracts = Array.FindAll(type.GetInterfaces(), contract => Callers.ContainsKey(DefinitionOf(contract)));
+        Messages = Array.ConvertAll(_contracts, MessageOf);
     }
 
     public Type Type { get; }
@@ -46,7 +48,7 @@ internal sealed class EntityClass
 
     public string? PersistenceIdFormat => Type.GetCustomAttribute<PersistenceIdAttribute>()?.Format;
 
-    public IEnumerable<Type> Messages => _contracts.Select(MessageOf);
+    public Type[] Messages { get; }
 
     public static EntityClass Of(Type type) => All.GetOrAdd(type, static type => new EntityClass(type));
 
@@ -58,8 +60,23 @@ internal sealed class EntityClass
     {
         ArgumentNullException.ThrowIfNull(message);
         return _handlers.GetOrAdd(message.GetType(), static (type, self) => self.FindHandler(type), this)
-            ?? throw new InvalidOperationException($"{Type.Name} has no handler for {message.GetType().Name}: implement IHandles for it");
+            ?? throw new InvalidOperationException(
+                $"{Type.Name} has no handler for {message.GetType().Name}: implement IHandles for it, or add an Upgrade");
     }
+
+    /// <summary>The message as its handler gets it. The handler of an old type itself wins over the upgrade.</summary>
+    /// <exception cref="InvalidOperationException">The class has no such handler, or an upgrade has failed.</exception>
+    public object Accept(object message, Upgrades upgrades)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        var upgraded = upgrades.ToReadable(message, Messages);
+        _ = HandlerOf(upgraded);
+        return upgraded;
+    }
+
+    /// <summary>For a sender. It sends the message as it is, because the node of an earlier release may get it.</summary>
+    /// <inheritdoc cref="Accept" path="/exception"/>
+    public void RequireHandlerFor(object message, Upgrades upgrades) => Accept(message, upgrades);
 
     /// <exception cref="ConfigurationException">One line with all mistakes of the class.</exception>
     public void RequireValid()

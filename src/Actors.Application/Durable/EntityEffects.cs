@@ -30,9 +30,11 @@ internal sealed class EntityEffects(Type handler, HostedClass entity, EffectSett
         var effect = entity.Class.EffectType ?? throw Wrong($"{entity.Class.Type.Name} emits no effects: use Entity<TState, TEffect>");
         var results = Handler.GetInterfaces().Where(each => each.GenericTypeArguments is [var first, _] && first == effect);
         var result = results.FirstOrDefault()?.GenericTypeArguments[1] ?? typeof(object);
-        var mayBeHandled = entity.Class.Messages.Any(message => message.IsAssignableTo(result) || result.IsAssignableTo(message));
+        var host = EntityHost.Of(system);
+        var mayBeHandled = host.Upgrades.ChainFrom(result)
+            .Any(type => entity.Class.Messages.Any(message => message.IsAssignableTo(type) || type.IsAssignableTo(message)));
         return mayBeHandled
-            ? (effect, result, EntityHost.Of(system).Messages)
+            ? (effect, result, host.Messages)
             : throw Wrong($"{entity.Class.Type.Name} has no handler for its result: implement IHandles<{result.Name}>");
     }
 

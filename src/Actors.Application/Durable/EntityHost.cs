@@ -49,6 +49,7 @@ internal sealed class EntityHost : IExtension
         var persistence = Akka.Persistence.Persistence.Instance.Apply(system);
         System = system;
         Journal = PersistenceGroups.Of(system).DataOf(plugin);
+        Upgrades = Upgrades.Of(system);
         Messages = new MessageCodec(system);
         Stored = new PayloadCodec(system, new PluginSettings(config).SerializerOf(plugin, config.GetConfig(plugin)));
         _events = new EventDecoder(system, plugin);
@@ -65,6 +66,8 @@ internal sealed class EntityHost : IExtension
     public ExtendedActorSystem System { get; }
 
     public PluginData Journal { get; }
+
+    public Upgrades Upgrades { get; }
 
     public MessageCodec Messages { get; }
 
@@ -128,7 +131,8 @@ internal sealed class EntityHost : IExtension
     private HostedState NewState(EntityClass entity)
     {
         var type = entity.State.Type;
-        return new HostedState(entity, new StateShape(type, _named.Keys.Where(type.IsAssignableFrom).Union([type]), Json), Log);
+        var shape = new StateShape(type, _named.Keys.Where(type.IsAssignableFrom).Union([type]), Json, Upgrades);
+        return new HostedState(entity, shape, Log);
     }
 
     private sealed class Id : ExtensionIdProvider<EntityHost>

@@ -53,7 +53,7 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
             _isCommitNoted = true;
         }
 
-        return new EntityTurn(Entity, changes) { WallTime = time, Mutations = _mutations, Origin = origin };
+        return new EntityTurn(Entity, changes, host.Upgrades) { WallTime = time, Mutations = _mutations, Origin = origin };
     }
 
     public void OnCommitted()

@@ -57,7 +57,7 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
         if (Automatic is not { } snapshot || snapshot.Version != Entity.StateVersion)
             return false;
         var isChecked = snapshot.Shape == state.Shape.Hash;
-        var isHarmless = snapshot.Shape == state.Shape.LegacyHash && state.Shape.CanLoseNothing;
+        var isHarmless = snapshot.Shape == state.Shape.LegacyHash && state.Shape.CanLoseNothing && host.Upgrades.IsEmpty;
         if (!isChecked && !isHarmless)
             return false;
         var bytes = await ReadAsync(snapshot).ConfigureAwait(false);
@@ -112,8 +112,9 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
     private async Task<bool> TryConvertAsync(EntitySnapshot snapshot)
     {
         var bytes = await ReadAsync(snapshot).ConfigureAwait(false);
-        if (Decode(bytes) is not { } old)
+        if (Decode(bytes) is not { } stored)
             return false;
+        var old = host.Upgrades.ToReadable(stored, [StateType]);
         if (snapshot.Version != Entity.StateVersion || !StateType.IsInstanceOfType(old))
         {
             Entity.Convert(old, snapshot.Version);
@@ -123,8 +124,8 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
         var mayHaveSameMembers = snapshot.Shape == state.Shape.LegacyHash && IsWrittenAs(old, bytes);
         if (!mayHaveSameMembers)
         {
-            state.WarnOnce($"cannot replay its deleted events, so it uses a snapshot with other members than {StateType.Name} has now: "
-                + "keep their names in the JSON, and fill new ones in ConvertSnapshot under a higher Version");
+            state.WarnOnce($"cannot replay its deleted events, so it uses a snapshot with other members than {StateType.Name} has now, "
+                + "or from before an upgrade: keep their names in the JSON, and fill new ones in ConvertSnapshot under a higher Version");
         }
 
         Entity.Value = old;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using System.Text;
+using Actors.Hosting.NamedTypes;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Akka.Persistence.Journal;
@@ -24,7 +25,7 @@ internal interface ITurnOutput
 }
 
 /// <summary>One run of a handler. A task that outlives it cannot reach the next one.</summary>
-internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
+internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgrades upgrades)
 {
     private const string OnlyInHandlers =
         "Record, Send, Schedule, Emit and WallTime work only while a handler runs: await its tasks, and keep them out of Apply";
@@ -123,7 +124,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
         {
             _isApplying = true;
             HasApplied = true;
-            _entity.Replay(Untagged(change));
+            _entity.Replay(upgrades.ToNewest(Untagged(change)));        // as a recovery will
         }
         catch (Exception e)
         {
@@ -141,7 +142,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
     public void Send(Type target, string id, object message)
     {
         var other = EntityClass.Of(target);
-        _ = other.HandlerOf(message);
+        other.RequireHandlerFor(message, upgrades);
         using var scope = Enter();
         output.Send(new SentMessage(target, IdTypes.Normalize(target.Name, other.IdType, id), message));
     }
@@ -149,7 +150,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output)
     public void Schedule(ScheduledTimer timer, TimeSpan delay)
     {
         RequireName(timer.Name, "name of a timer");
-        _ = EntityClass.Of(_entity.GetType()).HandlerOf(timer.Message);
+        EntityClass.Of(_entity.GetType()).RequireHandlerFor(timer.Message, upgrades);
         using var scope = Enter();
         output.Schedule(timer, delay);
     }

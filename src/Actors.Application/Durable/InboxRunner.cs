@@ -251,10 +251,10 @@ internal sealed class InboxRunner
         try
         {
             var message = _entity.Host.Messages.Read(parcel.Payload)!;
-            if (parcel.Kind is ParcelKind.Return)
-                return new ReturnedMessage(parcel.From.Type, parcel.From.Id, parcel.Text, message);
-            _ = _entity.Hosted.Class.HandlerOf(message);
-            return message;
+            var upgrades = _entity.Host.Upgrades;
+            return parcel.Kind is ParcelKind.Return
+                ? new ReturnedMessage(parcel.From.Type, parcel.From.Id, parcel.Text, type => upgrades.ToReadable(message, [type]))
+                : _entity.Hosted.Class.Accept(message, upgrades);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

@@ -18,7 +18,7 @@ internal sealed class MessageCodec(ExtendedActorSystem system) : IValueCodec
     private const int EnvelopeBytes = 2_000;
 
     private readonly long _maxBytes = (system.Settings.Config.GetByteSize(MessageCheck.FrameSize) ?? int.MaxValue) - EnvelopeBytes;
-
+    private readonly Upgrades _upgrades = Upgrades.Of(system);
     private readonly IComparesContracts? _contracts = NodePlan.Of(system).Find<IComparesContracts>();
 
     /// <summary>The first bytes of a value, which name its serializer and its type.</summary>
@@ -63,5 +63,5 @@ internal sealed class MessageCodec(ExtendedActorSystem system) : IValueCodec
 
     byte[] IValueCodec.Encode<T>(T value) => Write(value).ToArray();
 
-    T IValueCodec.Decode<T>(ReadOnlySpan<byte> bytes) => (T)Read(bytes.ToArray())!;
+    T IValueCodec.Decode<T>(ReadOnlySpan<byte> bytes) => (T)_upgrades.ToReadable(Read(bytes.ToArray())!, [typeof(T)]);
 }

@@ -22,10 +22,10 @@ internal sealed class RequestRunner(StoredEntity entity)
         EntityAnswer? answer;
         try
         {
-            var request = call is null ? message : entity.Host.Messages.Read(call.Payload)!;
-            _ = entity.Hosted.Class.HandlerOf(request);
+            var sent = call is null ? message : entity.Host.Messages.Read(call.Payload)!;
+            var request = entity.Hosted.Class.Accept(sent, entity.Host.Upgrades);
             meter = new TurnMeter(entity.Hosted.Name, request, TraceOf(call?.TraceParent ?? traceParent));
-            answer = await AnswerAsync(request, call, meter.Value).ConfigureAwait(false);
+            answer = await AnswerAsync(sent, request, call, meter.Value).ConfigureAwait(false);
         }
         catch (OperationFailedException e)
         {
@@ -46,14 +46,14 @@ internal sealed class RequestRunner(StoredEntity entity)
         ActivityContext.TryParse(traceParent, traceState: null, isRemote: true, out var span) ? new StoredTrace(span) : default;
 
     /// <summary>Null when the request has not run before.</summary>
-    private static EntityAnswer? FirstAnswer(EntityRequest call, long? canonical, ReceiptLookup lookup)
+    private static EntityAnswer? FirstAnswer(EntityRequest call, long? canonical, long? canonicalAsSent, ReceiptLookup lookup)
     {
         const string TooOld = "the call is older than its receipt would be, so it may have counted: check the caller's clock";
         if (lookup.Answer.IsEmpty)
             return lookup.MayBeForgotten ? EntityAnswer.Of(Outcome.Unknown, TooOld) : null;
         var first = EntityAnswer.Decode(lookup.Answer);
         var hasSameBytes = first.Fingerprint == RequestFingerprint.OfPayload(call);
-        var hasSameValues = canonical is not null && first.CanonicalFingerprint == canonical;
+        var hasSameValues = first.CanonicalFingerprint is { } stored && (stored == canonical || stored == canonicalAsSent);
         return hasSameBytes || hasSameValues ? first : EntityAnswer.Of(Outcome.TokenReused, EntityAnswer.TokenReuse);
     }
 
@@ -69,17 +69,20 @@ internal sealed class RequestRunner(StoredEntity entity)
 
     private bool MayHaveReceipt(EntityRequest call) => call.NeedsReceipt || call.Id.IsToken || call.Id.Time <= entity.Head.RepeatedUpTo;
 
-    private async ValueTask<EntityAnswer?> AnswerAsync(object request, EntityRequest? call, TurnMeter meter)
+    /// <param name="request">What the upgrades have made of <paramref name="sent"/>; usually the same object.</param>
+    private async ValueTask<EntityAnswer?> AnswerAsync(object sent, object request, EntityRequest? call, TurnMeter meter)
     {
         if (!entity.IsLoaded)
             await entity.LoadAsync().ConfigureAwait(false);
-        var canonical = await CanonicalFingerprintAsync(request, call).ConfigureAwait(false);
+        var canonicalAsSent = await CanonicalFingerprintAsync(sent, call).ConfigureAwait(false);
+        var isUpgraded = canonicalAsSent is not null && !ReferenceEquals(sent, request);
+        var canonical = isUpgraded ? entity.Host.Messages.CanonicalFingerprintOf(request) : canonicalAsSent;
         if (call is not null && MayHaveReceipt(call))
         {
             var lookup = await entity.Journal.FindReceiptAsync(entity.Address.PersistenceId, call.Id).ConfigureAwait(false);
             if (!entity.Confirm(lookup.Version))
                 return null;
-            if (FirstAnswer(call, canonical, lookup) is { } first)
+            if (FirstAnswer(call, canonical, canonicalAsSent, lookup) is { } first)
                 return first;
         }
 

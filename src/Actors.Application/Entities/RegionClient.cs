@@ -4,6 +4,7 @@ using Actors.Calls;
 using Actors.Durable;
 using Actors.Gateways;
 using Actors.Hosting;
+using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Projections;
@@ -24,6 +25,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
 {
     private readonly MessageCheck _check = new(system);
     private readonly EntityClass? _durable = EntityClass.Find(type);
+    private readonly Upgrades _upgrades = Upgrades.Of(system);
     private readonly string _entity = type.Name;
     private readonly Type? _idType = IdTypes.Of(type);
 
@@ -72,7 +74,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
             return;
         }
 
-        _ = _durable?.HandlerOf(message);
+        _durable?.RequireHandlerFor(message, _upgrades);
         if (_durable is not null && EntityTurn.Current is not null)
             throw new InvalidOperationException($"a Tell from a handler is no part of its write: use Send<{_entity}>");
         var sender = EntityTurn.Current is null ? ActorCell.GetCurrentSelfOrNoSender() : null;
@@ -149,7 +151,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
     private DurableCall<TReply> DurableCall<TReply>(string id, object request, AskMode mode)
     {
         ArgumentNullException.ThrowIfNull(request);
-        _ = _durable?.HandlerOf(request);
+        _durable?.RequireHandlerFor(request, _upgrades);
         var first = new EntityRequest { Id = RequestId.New(), Payload = Codec.Write(request) };
         var origin = EntityTurn.Current?.Origin;
         if (origin is not null)

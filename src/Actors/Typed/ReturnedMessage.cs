@@ -7,21 +7,22 @@ namespace Actors.Typed;
 public sealed class ReturnedMessage
 {
     private readonly IValueCodec? _codec;
-    private readonly object? _value;
+    private readonly Func<Type, object>? _readAs;
 
     internal ReturnedMessage((string Name, string? ShardKey) target, string reason, ReadOnlyMemory<byte> message, IValueCodec codec)
-        : this(target.Name, target.ShardKey, reason, value: null)
+        : this(target.Name, target.ShardKey, reason, readAs: null)
     {
         Bytes = message;
         _codec = codec;
     }
 
-    internal ReturnedMessage(string target, string? shardKey, string reason, object? value)
+    // The message of an entity may have upgrades, so its value depends on the type that the sender reads.
+    internal ReturnedMessage(string target, string? shardKey, string reason, Func<Type, object>? readAs)
     {
         Target = target;
         ShardKey = shardKey;
         Reason = reason;
-        _value = value;
+        _readAs = readAs;
     }
 
     /// <summary>The name of the keyspace, group or type of entity.</summary>
@@ -37,7 +38,8 @@ public sealed class ReturnedMessage
 
     /// <summary>The message, as its own type or as the target's type of commands.</summary>
     /// <exception cref="CommandRejectedException">It has another type.</exception>
-    public TMessage Read<TMessage>() => (_value ?? MessageCodec<TMessage>.Instance.Decode(Bytes.Span, _codec!)) is TMessage message
-        ? message
-        : throw new CommandRejectedException($"the returned message is no {typeof(TMessage).Name}: read it as its base type");
+    public TMessage Read<TMessage>() =>
+        (_readAs?.Invoke(typeof(TMessage)) ?? MessageCodec<TMessage>.Instance.Decode(Bytes.Span, _codec!)) is TMessage message
+            ? message
+            : throw new CommandRejectedException($"the returned message is no {typeof(TMessage).Name}: read it as its base type");
 }

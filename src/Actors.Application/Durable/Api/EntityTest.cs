@@ -1,4 +1,5 @@
 using Actors.Durable;
+using Actors.Hosting.NamedTypes;
 using Actors.Typed;
 using Akka.Configuration;
 
@@ -19,6 +20,8 @@ public sealed class EntityTest<TState> where TState : notnull
 
     /// <summary>Copies of the events, because <c>Apply</c> may keep and change their parts.</summary>
     private readonly List<object> _history = [];
+
+    private readonly ActorsBuilder _declared = new(isNewApplication: true);
 
     /// <summary>Gives a new entity its id and its initial state.</summary>
     /// <exception cref="ConfigurationException">The class would fail the start of a host.</exception>
@@ -44,6 +47,20 @@ public sealed class EntityTest<TState> where TState : notnull
     /// <summary>The time that the handlers see. It stands still.</summary>
     public DateTimeOffset WallTime { get; set; } = DateTimeOffset.UtcNow;
 
+    private Upgrades Upgrades => _declared.Upgrades;
+
+    /// <summary>Upgrades old events and messages, as a host does.</summary>
+    /// <param name="declare">Calls <see cref="ActorsBuilder.Upgrade"/>. It may be the method that declares the whole application.</param>
+    /// <exception cref="InvalidOperationException">The entity has events already.</exception>
+    public EntityTest<TState> WithUpgrades(Action<ActorsBuilder> declare)
+    {
+        ArgumentNullException.ThrowIfNull(declare);
+        if (_history.Count > 0)
+            throw new InvalidOperationException($"the earlier events were not upgraded: call {nameof(WithUpgrades)} first");
+        declare(_declared);
+        return this;
+    }
+
     /// <summary>Applies earlier events.</summary>
     public EntityTest<TState> Given(params object[] events)
     {
@@ -51,7 +68,7 @@ public sealed class EntityTest<TState> where TState : notnull
         foreach (var change in events)
         {
             var copy = CopyOf(change);
-            _entity.Replay(change);
+            _entity.Replay(Upgrades.ToNewest(change));
             _history.Add(copy);
             AddToChecks(copy);
         }
@@ -70,8 +87,8 @@ public sealed class EntityTest<TState> where TState : notnull
         var outcome = new EntityOutcome(change => events.Add(CopyOf(change)));
         try
         {
-            var turn = new EntityTurn(_entity, outcome) { WallTime = WallTime, Mutations = _mutations };
-            outcome.Reply = await turn.RunAsync(request).ConfigureAwait(false);
+            var turn = new EntityTurn(_entity, outcome, Upgrades) { WallTime = WallTime, Mutations = _mutations };
+            outcome.Reply = await turn.RunAsync(_class.Accept(request, Upgrades)).ConfigureAwait(false);
             _shared.RequireUnchanged();
             events.ForEach(AddToChecks);
             if (events.Count > 0 && _replays.TakeTurn())
@@ -95,7 +112,7 @@ public sealed class EntityTest<TState> where TState : notnull
     public Task<EntityOutcome> WhenReturnedAsync(string target, SentMessage message, string reason)
     {
         ArgumentNullException.ThrowIfNull(message);
-        return WhenAsync(new ReturnedMessage(target, message.Id, reason, message.Message));
+        return WhenAsync(new ReturnedMessage(target, message.Id, reason, type => Upgrades.ToReadable(message.Message, [type])));
     }
 
     private object CopyOf(object change) => new DeepCopy(_class.Fields).Of(change);
@@ -113,7 +130,7 @@ public sealed class EntityTest<TState> where TState : notnull
         _history.ForEach(AddToChecks);
     }
 
-    private void AddToChecks(object change) => _replays.Add(() => [CopyOf(change)]);
+    private void AddToChecks(object change) => _replays.Add(() => [Upgrades.ToNewest(CopyOf(change))]);
 
     // The other fields stay as they are, because the test may have set them.
     private void Undo()
@@ -128,7 +145,7 @@ public sealed class EntityTest<TState> where TState : notnull
             _entity.Reset();
         }
 
-        _history.ForEach(change => _entity.Replay(CopyOf(change)));
+        _history.ForEach(change => _entity.Replay(Upgrades.ToNewest(CopyOf(change))));
         BeginChecks();
     }
 }

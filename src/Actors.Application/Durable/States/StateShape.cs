@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using System.Text;
+using Actors.Hosting.NamedTypes;
 using Actors.Sharding;
 using Actors.Typed.RoundTrips;
 
@@ -11,9 +12,10 @@ internal sealed class StateShape
     private const int MaxTypes = 200;
 
     /// <param name="declared">The type of the state, and all named types that derive from it.</param>
-    public StateShape(Type type, IEnumerable<Type> declared, StateJson json)
+    /// <param name="upgrades">They change what <c>Apply</c> gets. No class tells which events it has, so all upgrades count.</param>
+    public StateShape(Type type, IEnumerable<Type> declared, StateJson json, Upgrades? upgrades = null)
     {
-        var parts = declared.Select(each => Describe(each, json)).Order(StringComparer.Ordinal);
+        var parts = declared.Select(each => Describe(each, json)).Order(StringComparer.Ordinal).Concat(upgrades?.Names ?? []);
         Hash = HashOf($"JSON {string.Join('|', parts)}");
         LegacyHash = HashOf(DescribeFields(type, seen: []));
         CanLoseNothing = json.IsStoredAsJson(type)

@@ -1,0 +1,33 @@
+using System.Reflection;
+using Actors.Hosting.NamedTypes;
+using Akka.Configuration;
+
+namespace Actors;
+
+/// <summary>Checks the two types of a call of <see cref="ActorsBuilder.Upgrade"/>.</summary>
+internal static class NamedUpgrade
+{
+    /// <exception cref="ConfigurationException">A type has no name, or a caller of the old request could not read the reply.</exception>
+    public static UpgradeStep Of<TOld, TNew>(Func<TOld, TNew> upgrade)
+    {
+        var subject = $"the upgrade of {typeof(TOld).Name} to {typeof(TNew).Name}";
+        var names = $"{NameOf(typeof(TOld), subject)}\n{NameOf(typeof(TNew), subject)}";
+        if (typeof(TOld).GetInterfaces().Except(typeof(TNew).GetInterfaces()).FirstOrDefault(IsRequest) is { } request)
+        {
+            throw new ConfigurationException($"{subject} changes the reply that old callers expect: "
+                + $"give {typeof(TNew).Name} IRequest<{request.GenericTypeArguments[0].Name}>, or keep a handler for each request");
+        }
+
+        return new UpgradeStep(typeof(TOld), typeof(TNew), names, old => upgrade((TOld)old));
+    }
+
+    private static bool IsRequest(Type contract) => contract.IsGenericType && contract.GetGenericTypeDefinition() == typeof(IRequest<>);
+
+    private static string NameOf(Type type, string subject)
+    {
+        if (type.IsAbstract)
+            throw new ConfigurationException($"{subject}: {type.Name} has no instances: upgrade the types of the values themselves");
+        return type.GetCustomAttribute<NameAttribute>(inherit: false)?.Name
+            ?? throw new ConfigurationException($"{subject}: {type.Name} has no declared name: give it [Name(\"a-name\")]");
+    }
+}

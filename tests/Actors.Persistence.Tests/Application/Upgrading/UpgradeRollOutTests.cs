@@ -1,0 +1,81 @@
+using Actors.Persistence.Tests.Application.Durable;
+using Akka.Cluster.Hosting;
+using Akka.Configuration;
+
+namespace Actors.Persistence.Tests.Application.Upgrading;
+
+/// <summary>Members with different releases in one cluster.</summary>
+[Gate]
+public sealed class UpgradeRollOutTests : IAsyncLifetime, IAsyncDisposable
+{
+    private const string Role = "akka.cluster.roles = [bars]";
+
+    private static readonly ShardOptions OnRole = new() { Role = "bars" };
+
+    private readonly MixedCluster _cluster = new() { Service = new Knobs() };
+
+    public Task InitializeAsync() => _cluster.StartNodeAsync(_ => { });
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+
+    [Fact]
+    public async Task An_old_front_end_loses_no_call_in_a_roll_out_a_rollback_and_the_last_roll_out()
+    {
+        var host = await StartAsync<OldBar>(_ => { });
+        var bars = (await _cluster.StartClientAsync(app => app.AddEntity<OldBar>("bars", OnRole, shards: 2))).Get<Entities<OldBar>>();
+        using var stop = new CancellationTokenSource();
+        var guests = ((string[])["ann", "cy", "dan"]).Select(id => new Guest(bars[id])).ToList();
+        var load = Task.WhenAll(guests.Select(guest => guest.SpendAsync(stop.Token)));
+
+        await ReplaceAsync<InterimBar>(BarUpgrades.All);
+        await ReplaceAsync<OldBar>(_ => { });
+        await ReplaceAsync<InterimBar>(BarUpgrades.All);
+        await ReplaceAsync<NewBar>(BarUpgrades.All);
+
+        await stop.CancelAsync();
+        await load;
+
+        async Task ReplaceAsync<TBar>(Action<ActorsBuilder> upgrades) where TBar : class
+        {
+            var next = await StartAsync<TBar>(upgrades);
+            await _cluster.StopAsync(host);
+            host = next;
+
+            // So each release leaves a snapshot.
+            var goal = guests.Max(guest => guest.Calls) + 101;
+            await Eventually.TrueAsync("each guest has called", () => load.IsFaulted || guests.TrueForAll(guest => guest.Calls > goal));
+        }
+    }
+
+    [Fact]
+    public async Task A_thin_client_refuses_an_upgrade_because_it_would_not_act()
+    {
+        var refusal = await Assert.ThrowsAsync<ConfigurationException>(() => _cluster.StartThinClientAsync(BarUpgrades.All));
+
+        Assert.Contains("call it in AddActors on the nodes", refusal.Message);
+    }
+
+    private async Task<DiaryApp> StartAsync<TBar>(Action<ActorsBuilder> upgrades) where TBar : class
+    {
+        var app = await _cluster.StartClientAsync(all => upgrades(all.AddEntity<TBar>("bars", OnRole, shards: 2)), Role);
+        await MixedCluster.UpAsync(app);
+        return app;
+    }
+
+    private sealed class Guest(EntityRef bar)
+    {
+        public int Calls { get; private set; }
+
+        public async Task SpendAsync(CancellationToken stop)
+        {
+            for (var expected = new Tab(); !stop.IsCancellationRequested; Calls++)
+            {
+                var euros = Calls % OldBar.Unlucky;
+                expected = expected.With(100L * euros);
+                Assert.Equal(expected, await bar.Ask(new SpendV1(euros), $"call {Calls}", cancellation: CancellationToken.None));
+            }
+        }
+    }
+}

@@ -34,17 +34,22 @@ internal sealed class Contract
 
     public bool IsKey { get; }
 
+    /// <summary>True for the state of an entity. It is compared only when some stored value of it cannot be replayed.</summary>
+    public bool IsReplayed { get; init; }
+
     /// <summary>One line with all changes that would misread data of the kept contracts; null without any.</summary>
     /// <remarks>A contract that is kept itself has served, so it is not compared. That allows each rollback.</remarks>
     /// <param name="isReader">True for a thin client, whose release may be older than all kept ones.</param>
     public static string? WhyMisread(IEnumerable<Contract> own, IEnumerable<KeptContract> kept, bool isReader = false)
     {
         const int shown = 5;
-        var shapes = kept.Where(each => each.StoredIn is StoredIn.None).ToLookup(each => each.Name, each => each.Shape);
+        var byName = kept.ToLookup(each => each.Name);
         var changes =
             from contract in own
-            where !shapes[contract.Name].Contains(contract.Text)
-            from shape in shapes[contract.Name]
+            let shapes = byName[contract.Name].Where(each => each.StoredIn is StoredIn.None).Select(each => each.Shape)
+            where !shapes.Contains(contract.Text)
+            where !contract.IsReplayed || byName[contract.Name].Any(each => each.StoredIn is not StoredIn.None)
+            from shape in shapes
             from change in ContractComparison.Conflicts(contract, SchemaText.Read(shape)[0], isReader)
             select $"the contract '{contract.Name}' has changed: {change}";
         var lines = changes.Distinct().ToList();
@@ -56,6 +61,8 @@ internal sealed class Contract
     {
         List<string> notCompared = [];
         HashSet<Schema> seen = [];
+        if (IsReplayed)
+            notCompared.Add("a state, unless it is stored for good");
         Visit(Root, "the whole value");
         return new KeptContract(application, Name, Text) { NotCompared = string.Join(", ", notCompared.Distinct().Take(10)) };
 

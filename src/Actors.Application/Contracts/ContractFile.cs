@@ -30,7 +30,8 @@ public static class ContractFile
         var feature = (services.GetService<ActorSystem>() is { } system ? NodePlan.Of(system).Find<ContractFeature>() : null)
             ?? throw new InvalidOperationException("these services have no contracts: pass those of a host with AddActors");
         var file = Path.GetFullPath(path, services.GetRequiredService<IHostEnvironment>().ContentRootPath);
-        Verify(feature.Own, file, updates: Environment.GetEnvironmentVariable(Variable) is not (null or "" or "0" or "false"));
+        var updates = Environment.GetEnvironmentVariable(Variable) is not (null or "" or "0" or "false");
+        Verify([.. feature.Own.Where(contract => !contract.IsReplayed)], file, updates);
     }
 
     internal static void Verify(IReadOnlyList<Contract> own, string path, bool updates)

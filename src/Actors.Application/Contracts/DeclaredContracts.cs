@@ -16,24 +16,29 @@ internal sealed class DeclaredContracts(ActorsBuilder declared, ActorSystem syst
     public List<Contract> All() =>
         [.. OfNamedTypes().Concat(OfMachines()).DistinctBy(each => each.Text).OrderBy(each => each.Text, StringComparer.Ordinal)];
 
-    private static bool IsReplyOf(Type request, Type reply) => request.GetInterfaces().Any(each =>
-        each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IRequest<>) && each.GenericTypeArguments[0] == reply);
+    private static IEnumerable<Type> RepliesOf(Type request) =>
+        from each in request.GetInterfaces()
+        where each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IRequest<>)
+        select each.GenericTypeArguments[0];
 
-    private IEnumerable<Contract> OfNamedTypes()
+    private IEnumerable<Contract> OfNamedTypes() =>
+        from named in declared.Codec.Declared!.Types
+        where !Library.Contains(named.Type.Assembly)
+        group named by named.Options into ofCall
+        let shapes = NamedJson.Create(ofCall.Key).Shapes
+        from named in ofCall
+        let site = new Site(named.Type, named.Name)
+        select new Contract(SchemaText.Escape(named.Name), named.Type, shapes, site) { IsReplayed = IsOnlyState(named.Type) };
+
+    // A changed state outdates its snapshots. But a state that is also a message travels, and a reply is stored for repetitions.
+    private bool IsOnlyState(Type type)
     {
-        // A changed state outdates its snapshots. But a state that is also a reply travels, and is stored for repetitions.
-        var types = declared.Codec.Declared!.Types;
-        var replayed = declared.Durable.Values.Select(entity => entity.Class.State.Type)
-            .Where(state => !declared.Topics.Values.Any(topic => state.IsAssignableTo(topic.Messages)))
-            .Where(state => !types.Any(request => IsReplyOf(request.Type, state)))
-            .ToHashSet();
-        return
-            from named in types
-            where !Library.Contains(named.Type.Assembly) && !replayed.Contains(named.Type)
-            group named by named.Options into ofCall
-            let shapes = NamedJson.Create(ofCall.Key).Shapes
-            from named in ofCall
-            select new Contract(SchemaText.Escape(named.Name), named.Type, shapes, new Site(named.Type, named.Name));
+        var entities = declared.Durable.Values.Select(entity => entity.Class);
+        if (!entities.Any(entity => type.IsAssignableTo(entity.State.Type)))
+            return false;
+        var replies = declared.Codec.Declared!.Types.SelectMany(request => RepliesOf(request.Type));
+        var messages = entities.SelectMany(entity => entity.Messages).Concat(declared.Topics.Values.Select(topic => topic.Messages));
+        return !replies.Concat(messages).Any(type.IsAssignableTo);
     }
 
     private IEnumerable<Contract> OfMachines()

@@ -11,7 +11,7 @@ internal sealed class MisreadWatch(IEnumerable<Contract> contracts, ILoggingAdap
 {
     private readonly ConcurrentDictionary<string, Schema> _watched = new(
         from contract in contracts
-        where contract.Name == SchemaText.Escape(contract.Site.Name) && !contract.Site.IsMeant
+        where contract is { IsReplayed: false, Site.IsMeant: false } && contract.Name == SchemaText.Escape(contract.Site.Name)
         select KeyValuePair.Create(contract.Site.Name, contract.Root.Schema));
 
     public void Check(string name, ReadOnlyMemory<byte> json)

@@ -35,7 +35,7 @@ internal sealed class StoredNames(string application, IEnumerable<string> known)
     public string? WhyIncomplete(RootCopy copy)
     {
         var names = ContractAdmission.KeptIn(copy, application)
-            .Where(kept => kept.StoredIn is not StoredIn.None && !_known.Contains(kept.Name))
+            .Where(kept => kept.StoredIn is StoredIn.Events or StoredIn.Messages && !_known.Contains(kept.Name))
             .Select(kept => $"'{kept.Name}' ({(kept.StoredIn is StoredIn.Events ? "events" : "waiting messages")})")
             .ToList();
         return names.Count == 0 ? null : $"this release has no type for the stored {string.Join(", ", names)}: keep a type with each "

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.Serialization;
+using Actors.Backups;
 using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
@@ -39,6 +40,7 @@ internal sealed class EntityHost : IExtension
     private readonly ConcurrentDictionary<Type, HostedClass> _classes = [];
     private readonly ConcurrentDictionary<Type, HostedState> _states = [];
     private readonly Dictionary<Type, NamedTypeOptions> _named;
+    private readonly IReadOnlyList<Declaration> _declared;
     private readonly EventAdapters _adapters;
     private readonly EventDecoder _events;
 
@@ -58,8 +60,8 @@ internal sealed class EntityHost : IExtension
         Log = Logging.GetLogger(system, typeof(EntityRef));
         _adapters = persistence.AdaptersFor(ImportFeature.OwnerOfAdapters(system, plugin));
 
-        var declared = system.Settings.Setup.Get<Declarations>().GetOrElse(new Declarations()).Types;
-        _named = declared.Where(each => !each.Options.ReadOnly).ToDictionary(each => each.Type, each => each.Options);
+        _declared = system.Settings.Setup.Get<Declarations>().GetOrElse(new Declarations()).Types;
+        _named = _declared.Where(each => !each.Options.ReadOnly).ToDictionary(each => each.Type, each => each.Options);
         Json = new StateJson(_named.GetValueOrDefault);
     }
 
@@ -128,6 +130,13 @@ internal sealed class EntityHost : IExtension
     }
 
     // A snapshot has the name of the state's own type, which may derive from the declared one.
+    /// <summary>From now on, the cluster compares the contracts of this state, because only snapshots have it.</summary>
+    public void NoteCannotReplay(Type state)
+    {
+        foreach (var named in _declared.Where(each => each.Type.IsAssignableTo(state)))
+            NodePlan.Of(System).Find<IComparesContracts>()?.NoteStored(named.Name, StoredIn.Snapshots);
+    }
+
     private HostedState NewState(EntityClass entity)
     {
         var type = entity.State.Type;

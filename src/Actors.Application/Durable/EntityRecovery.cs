@@ -45,9 +45,11 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
 
     public async Task RunAsync()
     {
-        if (await TryUseSnapshotAsync().ConfigureAwait(false) || await TryReplayAllAsync().ConfigureAwait(false))
+        IsConverted = !await TryUseSnapshotAsync().ConfigureAwait(false) && !await TryReplayAllAsync().ConfigureAwait(false);
+        if (!CanReplay)
+            host.NoteCannotReplay(StateType);
+        if (!IsConverted)
             return;
-        IsConverted = true;
         Replays?.Begin(restore: null);
         await ReplayAsync(await ConvertAsync().ConfigureAwait(false)).ConfigureAwait(false);
     }

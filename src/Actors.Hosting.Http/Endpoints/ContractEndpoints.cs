@@ -20,8 +20,8 @@ internal static class ContractEndpoints
     public static ApiRoute[] Routes() =>
     [
         new("GET", Path, Right.Read, "listContracts",
-            "Lists the contracts of all applications, oldest first. It needs no quorum. The versions events and messages have no shape, "
-            + "and say where values of the name were stored.",
+            "Lists the contracts of all applications, oldest first. It needs no quorum. The versions events, messages and snapshots "
+            + "have no shape, and say where values of the name were stored.",
             ListAsync) { Answer = Json<ContractList>() },
         new("DELETE", Path, Right.Operate, "forgetContract",
             "Forgets one version of a contract, or all. The application is needed only if several have the name.",

@@ -12,7 +12,7 @@ internal interface IComparesContracts
     /// <inheritdoc cref="NodeParts.WhyMisread"/>
     string? WhyMisread(IReadOnlyList<KeptContract> kept);
 
-    /// <summary>Called for each value of a named type that the journal writes or reads. A snapshot has no place.</summary>
+    /// <summary>Called for each value of a named type that the journal writes or reads. Most snapshots have no place.</summary>
     void NoteStored(string name, StoredIn place);
 
     /// <summary>Called for the JSON of each event or snapshot of a named type that is read.</summary>

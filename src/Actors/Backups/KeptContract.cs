@@ -4,9 +4,17 @@ using System.Text;
 namespace Actors.Backups;
 
 /// <summary>Where values of a name were stored. The numbers are stored, so they stay.</summary>
-internal enum StoredIn { None = 0, Events = 1, Messages = 2 }
+internal enum StoredIn
+{
+    None = 0,
+    Events = 1,
+    Messages = 2,
 
-/// <summary>The JSON shape of a name, as a process has declared it. Without a shape, it says where values of the name were stored.</summary>
+    /// <summary>The snapshots of an entity that has lost events, and so cannot replay.</summary>
+    Snapshots = 3,
+}
+
+/// <summary>The JSON shape of a name, as a process has declared it. Without a shape, it says where its values were stored.</summary>
 /// <param name="Application">The name of the actor system.</param>
 /// <param name="Name">For a state machine, it begins with the group and a slash.</param>
 internal sealed record KeptContract(string Application, string Name, string Shape, StoredIn StoredIn = StoredIn.None)

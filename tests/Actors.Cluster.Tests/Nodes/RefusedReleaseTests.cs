@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>Three processes of <see cref="RefactoredProgram"/> and a thin client get each refused change. No customer repeats a call.</summary>
+/// <summary>Three processes of <see cref="RefactoredProgram"/> and a thin client get each refused change. No call is repeated.</summary>
 public sealed class RefusedReleaseTests(ITestOutputHelper output) : IDisposable
 {
     private const int FrontEnd = 4;

@@ -2,7 +2,7 @@ using Actors.Membership;
 
 namespace Actors.Replication;
 
-/// <summary>The replicas of typed state machines that wait for the <see cref="ContractGate"/>. Their groups see this node as down.</summary>
+/// <summary>The replicas of typed state machines that wait for the <see cref="ContractGate"/>. To their groups, they are down.</summary>
 internal sealed class HeldReplicas(ContractGate? gate)
 {
     private readonly SortedSet<GroupId> _held = [];

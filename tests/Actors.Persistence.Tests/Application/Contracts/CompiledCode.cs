@@ -29,7 +29,8 @@ internal static class CompiledCode
     public static Assembly Of(string source, OptimizationLevel level = OptimizationLevel.Debug)
     {
         var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, optimizationLevel: level);
-        var compilation = CSharpCompilation.Create($"Release{Guid.NewGuid():N}", [CSharpSyntaxTree.ParseText(Usings + source)], References, options);
+        var tree = CSharpSyntaxTree.ParseText(Usings + source);
+        var compilation = CSharpCompilation.Create($"Release{Guid.NewGuid():N}", [tree], References, options);
         using var image = new MemoryStream();
         var result = compilation.Emit(image);
         Assert.True(result.Success, string.Join('\n', result.Diagnostics.Where(each => each.Severity is DiagnosticSeverity.Error)));

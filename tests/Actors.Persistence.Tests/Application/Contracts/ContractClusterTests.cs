@@ -51,11 +51,30 @@ public sealed class ContractClusterTests : IAsyncLifetime
             public void Query(ReadOnlySpan<byte> q, Actors.Replication.IStateReader s, System.Buffers.IBufferWriter<byte> r) { }
         }
 
+        public class OldOrder : Akka.Persistence.ReceivePersistentActor
+        {
+            public override string PersistenceId => "orders|old";
+            public OldOrder(TaskCompletionSource saved)
+            {
+                SaveSnapshot(new OrderState(7));
+                Command<Akka.Persistence.SaveSnapshotSuccess>(_ => saved.SetResult());
+            }
+        }
+
         public static class Program
         {
-            public static void Declare(ActorsBuilder shop) => shop.AddEntity<Order>("orders", shards: 2).AddGroup<Sales>("sales").AddGroup<Levels>("levels");
+            public static void Declare(ActorsBuilder shop) =>
+                shop.AddEntity<Order>("orders", shards: 2).AddGroup<Sales>("sales").AddGroup<Levels>("levels");
             public static Task<long> PayAsync(IServiceProvider all) => all.GetService<Entities<IOrder>>()["ann"].Ask(new Pay(100));
-            public static Task<int> SellAsync(IServiceProvider all) => all.GetService<TypedGroup<int, int>>().SubmitAsync(5, timeout: TimeSpan.FromMinutes(1));
+            public static Task<int> SellAsync(IServiceProvider all) =>
+                all.GetService<TypedGroup<int, int>>().SubmitAsync(5, timeout: TimeSpan.FromMinutes(1));
+            public static async Task<long> PayConvertedAsync(IServiceProvider all)
+            {
+                var saved = new TaskCompletionSource();
+                all.GetService<Akka.Actor.ActorSystem>().ActorOf(Akka.Actor.Props.Create(typeof(OldOrder), saved));
+                await saved.Task.WaitAsync(TimeSpan.FromMinutes(1));
+                return await all.GetService<Entities<IOrder>>()["old"].Ask(new Pay(100));
+            }
         }
         """;
 
@@ -69,7 +88,7 @@ public sealed class ContractClusterTests : IAsyncLifetime
 
     private static Assembly First => Release();
 
-    private static Assembly Renamed => Release("Cents", "Amount", "HighestLevel => 1", "HighestLevel => 2", "long Total", "long Total, int Unused = 0");
+    private static Assembly Renamed => Release("Cents", "Amount", "HighestLevel => 1", "HighestLevel => 2");
 
     private BackupRepository Backups => new(new FolderTarget(_backups.FullName));
 
@@ -100,7 +119,23 @@ public sealed class ContractClusterTests : IAsyncLifetime
         await Eventually.TrueAsync("all groups serve", async () =>
             (await MixedCluster.HealthAsync(again, "replication")).Status is HealthStatus.Healthy);
         Assert.Equal(kept, KeptAt(again));
-        Assert.DoesNotContain(kept, contract => contract.Name is "order-state");
+    }
+
+    [Fact]
+    public async Task A_state_may_change_until_an_entity_cannot_replay()
+    {
+        var first = await Cluster.StartNodeAsync(Declare(First));
+        await UseAsync(first, First, times: 1);
+        await Cluster.StopAsync(first);
+        var renamed = Release("Total", "Balance");
+        var second = await Cluster.StartNodeAsync(Declare(renamed));
+        await UseAsync(second, renamed, times: 2);
+
+        await CallAsync<long>(second, renamed, "PayConvertedAsync");
+        await Eventually.TrueAsync("the cluster knows", () => KeptAt(second).Exists(kept => kept.StoredIn is StoredIn.Snapshots));
+        await Cluster.StopAsync(second);
+
+        await RequireRefusedAsync(await Cluster.StartNodeAsync(Declare(Release("Total", "Rest"))), "OrderState lacks the stored Balance");
     }
 
     [Fact]
@@ -108,11 +143,12 @@ public sealed class ContractClusterTests : IAsyncLifetime
     {
         var node = await Cluster.StartNodeAsync(Declare(First));
         await UseAsync(node, First, times: 1);
-        var (renamedValue, renamedRequest) = (Release("Price", "Amount"), Release("Sum)", "Limit)", "pay.Sum", "pay.Limit"));
+        var renamedValue = Release("Price", "Amount");
+        var renamedRequest = Release("int Sum", "int Limit", "pay.Sum", "pay.Limit");
 
         await RefuseAsync(Cluster.StartLateNodeAsync(Declare(renamedValue)), renamedValue, "Sale lacks the stored Price");
         await RefuseAsync(Cluster.StartClientAsync(Declare(Renamed)), Renamed, RenamedEvent);
-        await RefuseAsync(Cluster.StartThinClientAsync(app => app.AddNamedTypes(renamedRequest)), renamedRequest, "Pay lacks the stored Sum");
+        await RefuseAsync(Cluster.StartThinClientAsync(app => app.AddNamedTypes(renamedRequest)), renamedRequest, "Pay lacks the stored");
 
         await UseAsync(node, First, times: 2);
         Assert.Single(node.Cluster.State.Members);
@@ -197,15 +233,18 @@ public sealed class ContractClusterTests : IAsyncLifetime
         var other = await Cluster.StartDevelopmentNodeAsync(Declare(Renamed));
         await CallAsync<int>(other, Renamed, "SellAsync");
         var options = new RestoreOptions { Selection = new(BackupScope.Journal, "persistence"), Cluster = "diary" };
-        var failure = await Assert.ThrowsAsync<OperationFailedException>(() => other.System.GetClusterAdmin().RestoreAsync(Backups, options));
+        var admin = other.System.GetClusterAdmin();
+        var failure = await Assert.ThrowsAsync<OperationFailedException>(() => admin.RestoreAsync(Backups, options));
         Assert.Contains(RenamedEvent, failure.Message, StringComparison.Ordinal);
 
-        Action<ActorsBuilder> Restoring(Assembly release) => app => Declare(release)(app.ConfigureNode(node => node.RestoreFrom = _backups.FullName));
+        Action<ActorsBuilder> Restoring(Assembly release) =>
+            app => Declare(release)(app.ConfigureNode(node => node.RestoreFrom = _backups.FullName));
     }
 
     /// <param name="replacements">Pairs of an old text and a new one.</param>
     private static Assembly Release(params string[] replacements) =>
-        Releases.GetOrAdd(replacements.Chunk(2).Aggregate(Shop, (source, pair) => source.Replace(pair[0], pair[1])), source => CompiledCode.Of(source));
+        Releases.GetOrAdd(
+            replacements.Chunk(2).Aggregate(Shop, (source, pair) => source.Replace(pair[0], pair[1])), source => CompiledCode.Of(source));
 
     private static Action<ActorsBuilder> Declare(Assembly release) =>
         release.GetType("Program")!.GetMethod("Declare")!.CreateDelegate<Action<ActorsBuilder>>();

@@ -17,14 +17,15 @@ public sealed class ContractRuleTests
         }
         """;
 
-    private static readonly string Customers = Machine("""Dictionary<K, V>("all")""", "record K(string Shop, int No); record V(string Name);");
+    private static readonly string Customers =
+        Machine("""Dictionary<K, V>("all")""", "record K(string Shop, int No); record V(string Name);");
 
     /// <summary>The releases in their order, and a part of the refusal of the last one.</summary>
     private static readonly Dictionary<string, (string[] Releases, string? Refusal)> Changes = new()
     {
         ["a new member"] = (["record T(int A);", "record T(int A, string B = null);"], null),
         ["a removed member"] = (["record T(int A, int B);", "record T(int A);"], null),
-        ["reordered members in a renamed class"] = (["record I(int A, int B); record T(I I);", "record J(int B, int A); record T(J I);"], null),
+        ["a reordered, renamed class"] = (["record I(int A, int B); record T(I I);", "record J(int B, int A); record T(J I);"], null),
         ["wider numbers"] = (["record T(int A, float B, long C, int D);", "record T(long A, double B, decimal C, int? D);"], null),
         ["a new last value of an enum"] = (["enum K { In, Out } record T(K K);", "enum K { In, Out, Fee } record T(K K);"], null),
         ["a new subtype"] = ([Shapes, Shapes.Replace("\"a\")", "\"a\"), JsonDerivedType(typeof(C), \"c\")") + "record C : B;"], null),
@@ -34,7 +35,7 @@ public sealed class ContractRuleTests
             $"{AsText} enum K {{ In, Fee, Out }} record T(K? K);"], null),
         ["a converter"] = (["record T(string A);", Converter + "record T([property: JsonConverter(typeof(C))] int? A);"], null),
         ["a rollback after a wider number"] = (["record T(int A);", "record T(long A, int B);", "record T(int A);"], null),
-        ["a rollback after a meant change"] = (["record T(int A);", "[ContractChange(\"A\")] record T(string B);", "record T(int A);"], null),
+        ["a rollback of a meant change"] = (["record T(int A);", "[ContractChange(\"A\")] record T(int B);", "record T(int A);"], null),
         ["a type that contains itself"] = (["record T(T Next, int A);", "record T(U Next, int A); record U(T Next, int A, int B);"], null),
         ["a renamed member"] = (["record T(int Cents);", "record T(int Amount);"],
             "the contract 'paid' has changed: T lacks the stored Cents, and has the new Amount: write "
@@ -68,7 +69,8 @@ public sealed class ContractRuleTests
         ["a renamed member of a command"] = ([Customers, Customers.Replace("int Count", "int Size")], "'main/command' has changed"),
         ["reordered members of a key"] = ([Customers, Customers.Replace("string Shop, int No", "int No, string Shop")],
             "the key K had the members (Shop, No), and has (No, Shop)"),
-        ["a meant new member of a key"] = ([Customers, Customers.Replace("record K(", "[ContractChange(\"A\")] record K(int A, ")], "the key K"),
+        ["a meant new member of a key"] = ([Customers, Customers.Replace("record K(", "[ContractChange(\"A\")] record K(int A, ")],
+            "the key K"),
         ["a computed member of a key"] = ([Customers, Customers.Replace("int No);", "int No) { public int A => 1; }")], "the key K"),
         ["a new key in a new collection"] = ([Customers, Customers.Replace("\"all\"", "\"all2\"").Replace("int No", "Guid No")], null),
         ["another kind in a set"] = ([Machine("""Set<int>("a")"""), Machine("""Set<string>("a")""")], "a key is found by its bytes"),
@@ -157,5 +159,6 @@ public sealed class ContractRuleTests
         """;
 
     private static Type[] TypesOf(string change) =>
-        [.. Changes[change].Releases.Select((_, release) => Compiled.Value.GetType($"C{Changes.Keys.ToList().IndexOf(change)}R{release}.T")!)];
+        [.. Changes[change].Releases.Select((_, release) =>
+            Compiled.Value.GetType($"C{Changes.Keys.ToList().IndexOf(change)}R{release}.T")!)];
 }

@@ -14,8 +14,11 @@ internal sealed record GeneratedType(
     ImmutableList<string> Values,
     bool IsEnumText)
 {
-    private static readonly string[] Scalars = ["byte", "short", "int", "uint", "long", "float", "double", "decimal", "bool", "string", "Guid"];
-    private static readonly string[] Wrappers = ["{0}", "{0}", "{0}", "List<{0}>", "{0}[]", "Dictionary<string, {0}>", "Dictionary<K, {0}>"];
+    private static readonly string[] Scalars =
+        ["byte", "short", "int", "uint", "long", "float", "double", "decimal", "bool", "string", "Guid"];
+
+    private static readonly string[] Wrappers =
+        ["{0}", "{0}", "{0}", "List<{0}>", "{0}[]", "Dictionary<string, {0}>", "Dictionary<K, {0}>"];
 
     private static readonly Dictionary<string, string[]> Wider = new()
     {
@@ -34,7 +37,8 @@ internal sealed record GeneratedType(
             var list = string.Concat(Subtypes.Select(subtype => $"[JsonDerivedType(typeof({subtype.Key}), \"{subtype.Value}\")]"));
             var classes = Classes.Select(each => $"public class {each.Key}{(Subtypes.ContainsKey(each.Key) ? " : B" : "")} {{ "
                 + string.Concat(each.Value.Select(member =>
-                    $"[JsonPropertyName(\"{member.JsonName}\")] public {member.Wrapper.Replace("{0}", member.Kind)} {member.Id} {{ get; set; }}\n"))
+                    $"[JsonPropertyName(\"{member.JsonName}\")] "
+                    + $"public {member.Wrapper.Replace("{0}", member.Kind)} {member.Id} {{ get; set; }}\n"))
                 + "}\n");
             var converter = IsEnumText ? "[JsonConverter(typeof(JsonStringEnumConverter))]" : "";
             return $"{converter} public enum K {{ {string.Join(", ", Values)} }} {list} public abstract class B;\n{string.Concat(classes)}";

@@ -1,9 +1,11 @@
 using Actors.Hosting;
+using Actors.Wire;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors;
 
@@ -30,6 +32,14 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
 
     public override IEnumerable<StartStep> Steps =>
         [StartStep.In(NodeStage.Store, CheckRequests), StartStep.In(NodeStage.Active, LogStart)];
+
+    // A thin client has no actors of Akka.Remote.
+    public override IEnumerable<AkkaUse> AkkaUses => declared switch
+    {
+        { RestrictRemoting: false } => [StartOrder.Use],
+        { IsThinClient: true } => [StartOrder.Use, ExceptionMessages.Use],
+        _ => [StartOrder.Use, ExceptionMessages.Use, Converters.Use],
+    };
 
     public override void Configure(AkkaConfigurationBuilder akka)
     {

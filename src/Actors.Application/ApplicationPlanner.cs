@@ -8,6 +8,7 @@ using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
 using Actors.Persistence.Members;
+using Actors.Wire;
 using Akka.Cluster.Hosting;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -46,6 +47,7 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
 
         planner.Add(() => new ContractFeature(declared, services.GetService<IHostApplicationLifetime>()));
         planner.AddGatewayAndTopics();
+        planner._mistakes.Check(() => AkkaCheck.RequireSafety(akka.Hocon(), planner._plan.AkkaUses));
         planner._mistakes.ThrowIfAny();
         return planner._plan;
     }

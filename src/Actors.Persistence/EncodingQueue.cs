@@ -1,7 +1,5 @@
-using Actors.Wire;
 using Akka.Actor;
 using Akka.Dispatch.MessageQueues;
-using Akka.Event;
 
 namespace Actors.Persistence;
 
@@ -18,9 +16,7 @@ internal sealed class EncodingQueue(IMessageQueue queue, Func<object, object> en
     public static void Install(IActorContext plugin, Func<object, object> encode)
     {
         var mailbox = ((ActorCell)plugin).Mailbox!;
-        if (!MailboxQueues.CanReplace)
-            plugin.GetLogger().Warning("events and snapshots must be immutable with {0}: update Actors.Persistence", VersionNames.OfAkka);
-        else if (mailbox.MessageQueue is not EncodingQueue)     // a restarted actor keeps its mailbox
+        if (mailbox.MessageQueue is not EncodingQueue)     // a restarted actor keeps its mailbox
             MailboxQueues.Replace(mailbox, new EncodingQueue(mailbox.MessageQueue, encode));
     }
 

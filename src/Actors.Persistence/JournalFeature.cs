@@ -5,6 +5,7 @@ using Actors.Persistence.Import;
 using Actors.Persistence.Members;
 using Actors.Persistence.Monitoring;
 using Actors.Replication;
+using Actors.Wire;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
@@ -34,6 +35,8 @@ internal sealed class JournalFeature(Func<GroupSettings, GroupSettings>? group, 
     public DefaultPlugins Plugins { get; private set; } = null!;
 
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Persistence, Start), StartStep.In(NodeStage.Serving, StandBy)];
+
+    public override IEnumerable<AkkaUse> AkkaUses => [AkkaInternals.MailboxAccess.Use];
 
     public override void Configure(AkkaConfigurationBuilder akka)
     {
@@ -73,8 +76,10 @@ internal sealed class JournalFeature(Func<GroupSettings, GroupSettings>? group, 
 
     private static void StandBy(ActorSystem system)
     {
-        if (MemberMonitor.IsMember(system))
-            StandbyCoordinators.Of(system).Start();
+        if (!MemberMonitor.IsMember(system))
+            return;
+        AkkaCheck.Of(system).Require(AkkaInternals.RegionPlugins.ForStandby);
+        StandbyCoordinators.Of(system).Start();
     }
 
     private void Start(ActorSystem system)

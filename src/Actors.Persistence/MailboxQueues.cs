@@ -1,6 +1,6 @@
-using System.Reflection;
 using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Persistence;
 
@@ -13,15 +13,12 @@ internal interface IQueueWrapper
 /// <summary>Wraps the queue of an existing mailbox, so that the actor keeps the type of mailbox that it has asked for.</summary>
 internal static class MailboxQueues
 {
-    private static readonly FieldInfo? Queue =
-        typeof(Mailbox).GetField($"<{nameof(Mailbox.MessageQueue)}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic);
-
     private static readonly Lock Wrapping = new();
 
-    public static bool CanReplace => Queue is not null;
+    public static bool CanReplace => MailboxAccess.Use.IsComplete;
 
     /// <summary>The wrapper must use the present queue. It does nothing unless <see cref="CanReplace"/>.</summary>
-    public static void Replace(Mailbox mailbox, IMessageQueue wrapper) => Queue?.SetValue(mailbox, wrapper);
+    public static void Replace(Mailbox mailbox, IMessageQueue wrapper) => MailboxAccess.Queue?.SetValue(mailbox, wrapper);
 
     /// <summary>For a mailbox that several threads wrap. It does nothing if the mailbox has such a wrapper.</summary>
     public static void WrapOnce<TQueue>(Mailbox mailbox, Func<IMessageQueue, TQueue> wrap) where TQueue : class, IMessageQueue

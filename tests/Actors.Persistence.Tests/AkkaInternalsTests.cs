@@ -8,7 +8,6 @@ using Actors.Hosting.Monitoring;
 using Actors.Persistence.Failover;
 using Actors.TestKit;
 using Actors.Timing;
-using Actors.Wire;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Cluster;
@@ -30,9 +29,6 @@ public sealed class AkkaInternalsTests
     private static readonly Assembly Remote = typeof(RemoteSettings).Assembly;
 
     private static PortProbes NoProbes => new(NodePlatform.Machine, jobs: null!, matters: _ => false, onRefusal: () => { });
-
-    [Fact]
-    public void Akka_has_the_ticks_that_accelerate_a_failover() => Assert.True(GossipAccelerator.IsPossible);
 
     // Without its own timer, the leader acts only at a tick of the accelerator.
     [Fact, Gate]
@@ -226,10 +222,6 @@ public sealed class AkkaInternalsTests
 
         Assert.Throws<SerializationException>(() => new CheckedProtobuf((ExtendedActorSystem)system).FromBinary(namesObject, message));
     }
-
-    [Fact]
-    public void Akka_has_the_reason_of_a_shutdown_after_a_failed_handshake() => Assert.Contains(
-        Remote.GetTypes(), type => type.Name == RefusedPeers.Reason && type.IsAssignableTo(typeof(CoordinatedShutdown.Reason)));
 
     [Fact]
     public void Akka_has_each_log_line_that_the_host_logger_lowers()

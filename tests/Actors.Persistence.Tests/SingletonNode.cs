@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Actors.Hosting;
 using Actors.Persistence.Tests.NamedTypes;
+using Actors.Persistence.Tests.NewAkka;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Hosting;
@@ -17,6 +18,7 @@ internal static class SingletonNode
     {
         [RollOutNode.Command, .. var rest] => RollOutNode.RunAsync(rest),
         [BlockingNode.Command, .. var rest] => BlockingNode.RunAsync(rest),
+        [RenamedAkkaNode.Command, .. var rest] => RenamedAkkaNode.RunAsync(rest),
         _ => RunAsync(args),
     };
 

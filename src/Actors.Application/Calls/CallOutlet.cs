@@ -1,12 +1,10 @@
-using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Event;
-using Akka.Remote;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Calls;
 
@@ -15,12 +13,6 @@ namespace Actors.Calls;
 /// <param name="regions">The names of the regions' actors.</param>
 internal sealed class CallOutlet(CallNode node, CallPeers peers, IReadOnlySet<string> regions) : MinimalActorRef
 {
-    private const string SendName = "Akka.Remote.EndpointManager+Send, Akka.Remote";
-
-    private static readonly Type? Send = Type.GetType(SendName);
-    private static readonly FieldInfo? Endpoints =
-        Type.GetType("Akka.Remote.Remoting, Akka.Remote")?.GetField("_endpointManager", BindingFlags.Instance | BindingFlags.NonPublic);
-
     private readonly string _guardian = ActorTree.GuardianOfSharding(node.System);
     private IActorRef _endpoints = ActorRefs.Nobody;
 
@@ -28,31 +20,24 @@ internal sealed class CallOutlet(CallNode node, CallPeers peers, IReadOnlySet<st
 
     public override IActorRefProvider Provider => node.System.Provider;
 
-    /// <summary>False when this version of Akka.Remote lacks a private member that the outlet needs.</summary>
+    /// <summary>False for another class than Akka's <c>Remoting</c>. It needs all of <see cref="DirectSends"/>.</summary>
     public bool TryInstall(object remoting)
     {
-        var hasField = Endpoints?.FieldType == typeof(IActorRef) && Endpoints.DeclaringType == remoting.GetType();
-        if (!hasField || TypeOf("Message") != typeof(object) || TypeOf("Recipient") != typeof(RemoteActorRef))
+        if (DirectSends.Endpoints!.DeclaringType != remoting.GetType())
             return false;
-        _endpoints = (IActorRef)Endpoints!.GetValue(remoting)!;
-        Endpoints.SetValue(remoting, this);
+        _endpoints = (IActorRef)DirectSends.Endpoints.GetValue(remoting)!;
+        DirectSends.Endpoints.SetValue(remoting, this);
         return true;
-
-        static Type? TypeOf(string property) => Send?.GetProperty(property)?.PropertyType;
     }
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        var envelope = message.GetType() == Send ? MessageOf(message) as ShardingEnvelope : null;
+        var envelope = message.GetType() == DirectSends.Send ? DirectSends.Message!.GetValue(message) as ShardingEnvelope : null;
         if (envelope is null || !TrySend(envelope, RecipientOf(message).Path, sender))
             _endpoints.Tell(message, sender);
     }
 
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Message")]
-    private static extern object MessageOf([UnsafeAccessorType(SendName)] object send);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Recipient")]
-    private static extern RemoteActorRef RecipientOf([UnsafeAccessorType(SendName)] object send);
+    private static IActorRef RecipientOf(object send) => (IActorRef)DirectSends.Recipient!.GetValue(send)!;
 
     private bool TrySend(ShardingEnvelope envelope, ActorPath region, IActorRef? sender)
     {

@@ -1,10 +1,11 @@
 using Actors.Hosting;
 using Actors.Hosting.Connections;
+using Actors.Wire;
 using Akka.Actor;
 using Akka.Cluster;
-using Akka.Event;
 using Akka.Hosting;
 using Akka.Remote;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Calls;
 
@@ -16,6 +17,8 @@ internal sealed class DirectCallsFeature(IEnumerable<string> entities) : NodeFea
     public CallPeers? Peers { get; private set; }
 
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Replication, Start)];
+
+    public override IEnumerable<AkkaUse> AkkaUses => [MailboxAccess.Use, DirectSends.Use, HeldMessages.Use];
 
     public override void Configure(AkkaConfigurationBuilder akka) => NodeRole.Add(akka, CallPeers.Role);
 
@@ -32,10 +35,12 @@ internal sealed class DirectCallsFeature(IEnumerable<string> entities) : NodeFea
         var regions = entities.Select(Uri.EscapeDataString).ToHashSet();
         new DroppedCalls(system, peers, regions).Subscribe();
 
-        var outlet = new CallOutlet(node, peers, regions);
-        if (HandOffQueue.IsPossible && outlet.TryInstall(((IRemoteActorRefProvider)system.Provider).Transport))
+        if (!MailboxAccess.Use.IsComplete || !DirectSends.Use.IsComplete)
+            return;
+        var remoting = ((IRemoteActorRefProvider)system.Provider).Transport;
+        if (new CallOutlet(node, peers, regions).TryInstall(remoting))
             Peers = peers;
         else
-            node.Log.Warning("with this Akka, calls of entities go by Akka.Remote, which is slower: update Actors.Application");
+            AkkaCheck.Of(system).Require(DirectSends.WithOtherRemoting(remoting));
     }
 }

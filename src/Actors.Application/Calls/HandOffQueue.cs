@@ -1,8 +1,8 @@
 using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Akka.Actor;
-using Akka.Cluster.Sharding;
 using Akka.Dispatch.MessageQueues;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Calls;
 
@@ -13,14 +13,8 @@ namespace Actors.Calls;
 /// </remarks>
 internal sealed class HandOffQueue(IMessageQueue inner, ActorRefWithCell region, CallPeers peers) : IMessageQueue, IQueueWrapper
 {
-    private static readonly ShardMessage Begin = new("BeginHandOff");
-    private static readonly ShardMessage Ack = new("BeginHandOffAck");
-    private static readonly ShardMessage HandOff = new("HandOff");
-
     private Envelope? _handOff;
     private bool _isWatched;
-
-    public static bool IsPossible => MailboxQueues.CanReplace && Begin.Exists && Ack.Exists && HandOff.Exists;
 
     public IMessageQueue Inner => inner;
 
@@ -50,18 +44,18 @@ internal sealed class HandOffQueue(IMessageQueue inner, ActorRefWithCell region,
 
         while (inner.TryDequeue(out envelope))
         {
-            if (Begin.ShardIn(envelope.Message) is { } moving)
+            if (DirectSends.Begin.ShardIn(envelope.Message) is { } moving)
             {
                 _ = AcknowledgeAsync(moving, envelope.Sender);
                 if (ActorTree.ShardIn(region, moving) is not null)
                     continue;
                 envelope = new Envelope(envelope.Message, ActorRefs.Nobody);
             }
-            else if (HandOff.ShardIn(envelope.Message) is { } leaving)
+            else if (DirectSends.HandOff.ShardIn(envelope.Message) is { } leaving)
             {
                 ForgottenBuffers.WatchShard(ActorTree.ShardIn(region, leaving));
                 _handOff = envelope;
-                envelope = new Envelope(Begin.For(leaving), ActorRefs.Nobody);
+                envelope = new Envelope(DirectSends.Begin.For(leaving), ActorRefs.Nobody);
             }
 
             return true;
@@ -75,18 +69,6 @@ internal sealed class HandOffQueue(IMessageQueue inner, ActorRefWithCell region,
     private async Task AcknowledgeAsync(string shard, IActorRef worker)
     {
         await peers.FlushAsync().ConfigureAwait(false);
-        worker.Tell(Ack.For(shard), region);
-    }
-
-    /// <summary>A private message of Akka's coordinator that names one shard.</summary>
-    private sealed class ShardMessage(string name)
-    {
-        private readonly Type? _type = typeof(ShardRegion).Assembly.GetType($"Akka.Cluster.Sharding.ShardCoordinator+{name}");
-
-        public bool Exists => _type?.GetConstructor([typeof(string)]) is not null && _type.GetField("Shard") is not null;
-
-        public object For(string shard) => Activator.CreateInstance(_type!, shard)!;
-
-        public string? ShardIn(object message) => message.GetType() == _type ? (string?)_type.GetField("Shard")!.GetValue(message) : null;
+        worker.Tell(DirectSends.Ack.For(shard), region);
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Reflection;
 using System.Text;
 using Actors.Hosting;
 using Actors.Persistence;
@@ -9,6 +8,7 @@ using Akka.Actor;
 using Akka.Actor.Internal;
 using Akka.Cluster.Sharding;
 using Akka.Util;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors;
 
@@ -22,14 +22,7 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
     /// <summary>A region drops a message that has this shard.</summary>
     private const string NoShard = "";
 
-    private const string HandOffStopper = nameof(HandOffStopper);
-    private const string RememberEntitiesStore = nameof(RememberEntitiesStore);
-    private const string RememberEntitiesStarter = nameof(RememberEntitiesStarter);
-
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
-    private static readonly ConstructorInfo? StartEntityAck =
-        typeof(ShardRegion).GetNestedType(nameof(StartEntityAck), BindingFlags.NonPublic)?.GetConstructor([typeof(string), typeof(string)]);
 
     /// <summary>Set before the region starts.</summary>
     public bool RemembersEntities { get; set; }
@@ -66,7 +59,7 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
     /// <exception cref="ArgumentException">An actor of Akka has the id as its name.</exception>
     public static void RequireUnreserved(ActorSystem system, Type target, string id)
     {
-        if (id is not (HandOffStopper or RememberEntitiesStore or RememberEntitiesStarter))
+        if (id is not (ReservedIds.HandOffStopper or ReservedIds.RememberEntitiesStore or ReservedIds.RememberEntitiesStarter))
             return;
         var ids = NodePlan.Of(system).Features.OfType<IEntityFeature>().First(feature => feature.Type == target).Ids;
         if (ids.IsReserved(id))
@@ -93,8 +86,8 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
     /// <summary>An entity's actor has its id as its name, and a shard has further children with these names.</summary>
     private bool IsReserved(string id) => id switch
     {
-        HandOffStopper => true,
-        RememberEntitiesStore or RememberEntitiesStarter => RemembersEntities,
+        ReservedIds.HandOffStopper => true,
+        ReservedIds.RememberEntitiesStore or ReservedIds.RememberEntitiesStarter => RemembersEntities,
         _ => false,
     };
 
@@ -106,8 +99,8 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
         var sender = InternalCurrentActorCellKeeper.Current?.Sender;
 
         // A shard forgets a remembered entity that has started in another shard.
-        if (message is ShardRegion.StartEntity && StartEntityAck is not null)
-            sender?.Tell(StartEntityAck.Invoke([id, NoShard]));
+        if (message is ShardRegion.StartEntity && ReservedIds.StartEntityAck is { } ack)
+            sender?.Tell(ack.Invoke([id, NoShard]));
         else if (AskSender.IsAsk(sender))
             sender.Tell(new Status.Failure(Reserved(id)));
     }

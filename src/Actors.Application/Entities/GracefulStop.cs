@@ -1,9 +1,10 @@
 using System.Collections;
-using System.Reflection;
 using Actors.Durable;
+using Actors.Wire;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors;
 
@@ -27,16 +28,10 @@ internal sealed class GracefulStop(TimeSpan stallLimit)
 {
     public static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(20);
 
-    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
-
-    private static readonly FieldInfo? HeldCommands = typeof(Eventsourced).GetField("_internalStash", Private);
-    private static readonly FieldInfo? OpenWrites = typeof(Eventsourced).GetField("_pendingInvocations", Private);
-
     private int _leastWork = int.MaxValue;
     private TimeSpan _lastProgress;
 
-    /// <summary>False when this version of Akka hides what a persistent actor waits for.</summary>
-    public static bool SeesWrites => HeldCommands is not null && OpenWrites is not null;
+    public static AkkaUse[] AkkaUsesFor(Type entity) => entity.IsAssignableTo(typeof(Eventsourced)) ? [PendingWrites.Use] : [];
 
     /// <summary>The commands in the actor's stashes, and the events with a handler that has not run yet.</summary>
     public static int WorkInside(ActorBase? actor)
@@ -44,8 +39,8 @@ internal sealed class GracefulStop(TimeSpan stallLimit)
         var stashed = (actor as IActorStash)?.Stash?.Count ?? 0;
         if (actor is not Eventsourced)
             return actor is EntityActor { IsBusy: true } ? stashed + 1 : stashed;
-        var held = (HeldCommands?.GetValue(actor) as IStash)?.Count ?? 0;
-        var writes = (OpenWrites?.GetValue(actor) as ICollection)?.Count ?? 0;
+        var held = (PendingWrites.HeldCommands?.GetValue(actor) as IStash)?.Count ?? 0;
+        var writes = (PendingWrites.OpenWrites?.GetValue(actor) as ICollection)?.Count ?? 0;
         return stashed + held + writes;
     }
 

@@ -31,6 +31,7 @@ internal sealed class ClientFeature(ClientNodeSettings settings) : NodeFeature
     [
         new("replication", (system, _) => ClientHealth.Ready(system), Probe: "ready"),
         new("replication-live", _ => HealthCheckResult.Healthy()) { Probe = "live" },
+        FeatureCheck.OfAkka,
     ];
 
     public override void Configure(AkkaConfigurationBuilder akka)

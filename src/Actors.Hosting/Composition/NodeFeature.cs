@@ -1,3 +1,4 @@
+using Actors.Wire;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -13,6 +14,9 @@ internal abstract class NodeFeature
     public virtual IEnumerable<StartStep> Steps => [];
 
     public virtual IEnumerable<FeatureCheck> HealthChecks => [];
+
+    /// <summary>Its jobs in <see cref="AkkaInternals"/>. They are checked before the first step of any feature.</summary>
+    public virtual IEnumerable<AkkaUse> AkkaUses => [];
 
     /// <summary>The groups that the application's services may ask for. <see cref="IHostedNode.AddGroup"/> starts a group.</summary>
     public virtual IEnumerable<FeatureGroup> InjectedGroups => [];
@@ -49,6 +53,10 @@ internal sealed record FeatureCheck(
     public FeatureCheck(string name, Func<ActorSystem, HealthCheckResult> run) : this(name, (system, _) => Task.FromResult(run(system)))
     {
     }
+
+    /// <summary>Degraded while Akka lacks an internal that this process uses.</summary>
+    public static FeatureCheck OfAkka { get; } = new("akka-internals", system =>
+        AkkaCheck.Of(system).Trouble is { } trouble ? HealthCheckResult.Degraded(trouble) : HealthCheckResult.Healthy());
 
     public string[] Tags => Probe is null ? ["replication"] : ["replication", Probe];
 }

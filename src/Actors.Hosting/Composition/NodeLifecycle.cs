@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.ExceptionServices;
+using Actors.Wire;
 using Akka;
 using Akka.Actor;
 using Akka.Event;
@@ -28,8 +29,10 @@ internal sealed class NodeLifecycle(ExtendedActorSystem system) : IExtension
             _failure?.Throw();
             try
             {
-                if (!_hasNode)
-                    RunAsync((_, stage) => stage <= NodeStage.Replication).GetAwaiter().GetResult();
+                if (_hasNode)
+                    return;
+                AkkaCheck.Of(system).Require(NodePlan.Of(system).AkkaUses);
+                RunAsync((_, stage) => stage <= NodeStage.Replication).GetAwaiter().GetResult();
                 _hasNode = true;
             }
             catch (Exception e)

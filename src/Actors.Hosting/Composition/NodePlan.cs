@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Actors.Hosting.Clients;
 using Actors.Replication;
+using Actors.Wire;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Hosting;
@@ -31,6 +32,8 @@ internal sealed class NodePlan(NodePlatform platform, ImmutableArray<NodeFeature
 
     /// <summary>Null for a process that compares no contracts.</summary>
     public ContractGate? ContractGate => Find<IComparesContracts>()?.Gate;
+
+    public IReadOnlyList<AkkaUse> AkkaUses => [.. features.SelectMany(feature => feature.AkkaUses)];
 
     public static NodePlan Of(ActorSystem system) => system.Settings.Setup.Get<NodePlan>().GetOrElse(Empty);
 

@@ -1,16 +1,13 @@
-using System.Reflection;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Hosting;
 
 /// <summary>Gives a plan to the builder of Akka.Hosting. Every entry point ends here.</summary>
 internal static class PlanHosting
 {
-    private static readonly FieldInfo? Starters =
-        typeof(AkkaConfigurationBuilder).GetField("_actorStarters", BindingFlags.NonPublic | BindingFlags.Instance);
-
     /// <summary>The HOCON that the builder has so far.</summary>
     public static Config Hocon(this AkkaConfigurationBuilder akka) => akka.Configuration.GetOrElse(Config.Empty);
 
@@ -48,7 +45,7 @@ internal static class PlanHosting
     /// <summary>The actors that <paramref name="add"/> adds start before all others, because those may wait for the node.</summary>
     public static void StartFirst(AkkaConfigurationBuilder akka, Action add)
     {
-        var starters = Starters?.GetValue(akka) as List<ActorStarter> ?? [];
+        var starters = StartOrder.Starters?.GetValue(akka) as List<ActorStarter> ?? [];
         List<ActorStarter> earlier = [.. starters];
         starters.Clear();
         add();

@@ -2,6 +2,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Storage;
+using Actors.Wire;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 
@@ -19,7 +20,7 @@ internal static class ActorsBlock
         "tls", "insecure", "direct", "http", "telemetry", "client", "groups", "keyspaces", "zone", "regions", "region-delay", "tags",
         "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher",
         "read-dispatcher", "backup", "restore-from", "restore-backup", "restore-time", "restore-cluster", "restore-skip", "restore-map",
-        "call-timeout", "disk-reserve", "pause-inboxes",
+        "call-timeout", "disk-reserve", "pause-inboxes", AkkaCheck.OverrideKey,
     ];
 
     internal static readonly string[] ClientKeys = ["request-timeout", "window", "max-queued", "min-retransmit"];
@@ -64,6 +65,7 @@ internal static class ActorsBlock
         options.Memory = actors.Bytes("memory", options.Memory);
         options.CallTimeout = actors.Duration("call-timeout", options.CallTimeout);
         options.DiskReserve = actors.Bytes("disk-reserve", options.DiskReserve);
+        _ = actors.Switch(AkkaCheck.OverrideKey, otherwise: false);     // AkkaCheck reads it, also in a system without a node
         options.RegionDelay = actors.Duration("region-delay", options.RegionDelay);
         options.ReplaceAfter = actors.Block("balance", "replace-after").Duration("replace-after", options.ReplaceAfter);
         var telemetry = actors.Block("telemetry", "otlp", "share");

@@ -30,7 +30,10 @@ internal class DiskNodeFeature(NodeSettings settings) : NodeFeature
     [
         new("replication", (system, _) => ReplicationHealth.Ready(system), Probe: "ready"),
         new("replication-live", (system, _) => ReplicationHealth.Live(system), Probe: "live"),
+        FeatureCheck.OfAkka,
     ];
+
+    public override IEnumerable<AkkaUse> AkkaUses => settings.IsWholeNode ? [AkkaInternals.ExceptionMessages.Use] : [];
 
     /// <summary>This feature, and those that every node with a disk has.</summary>
     public IReadOnlyList<NodeFeature> WithParts() =>

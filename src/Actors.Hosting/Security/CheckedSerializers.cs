@@ -4,14 +4,13 @@ using Akka.Dispatch.SysMsg;
 using Akka.Remote.Serialization;
 using Akka.Serialization;
 using Google.Protobuf;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Hosting;
 
 /// <summary>Replaces Akka's serializer for Protobuf messages, which creates an object of any type that a message names before it checks the type.</summary>
 internal sealed class CheckedProtobuf(ExtendedActorSystem system) : ProtobufSerializer(system)
 {
-    private const string Exception = "Akka.Remote.Serialization.Proto.Msg.ExceptionData";
-
     public override int Identifier => 2;
 
     /// <exception cref="SerializationException"><paramref name="type"/> is not a Protobuf message.</exception>
@@ -19,7 +18,7 @@ internal sealed class CheckedProtobuf(ExtendedActorSystem system) : ProtobufSeri
     {
         if (!typeof(IMessage).IsAssignableFrom(type))
             throw new SerializationException($"{type} is not a Protobuf message and is not created");
-        if (type.FullName == Exception)
+        if (type.FullName == ExceptionMessages.Message)
             SentExceptions.Require(ByteString.CopyFrom(bytes));
         return base.FromBinary(bytes, type);
     }
@@ -28,7 +27,6 @@ internal sealed class CheckedProtobuf(ExtendedActorSystem system) : ProtobufSeri
 /// <summary>Replaces Akka's serializer for its own small messages. One of them may contain an exception.</summary>
 internal sealed class CheckedMisc(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    private const string StatusFailure = "STF";
     private readonly MiscMessageSerializer _akka = new(system);
 
     public override int Identifier => 16;
@@ -39,7 +37,7 @@ internal sealed class CheckedMisc(ExtendedActorSystem system) : SerializerWithSt
 
     public override object FromBinary(byte[] bytes, string manifest)
     {
-        if (manifest == StatusFailure)
+        if (manifest == ExceptionMessages.FailureManifest)
             SentExceptions.RequireIn(bytes, field: 1);
         return _akka.FromBinary(bytes, manifest);
     }

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Actor.Internal;
 using Akka.Configuration;
 using Akka.Serialization;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Hosting;
 
@@ -20,7 +21,7 @@ internal sealed class StoredOnlyJson(ExtendedActorSystem system, Config settings
 
     /// <summary>True while this thread converts a message between processes, and no stored value.</summary>
     public static bool IsMessage =>
-        IsTrial || InternalCurrentActorCellKeeper.Current?.Props.Type.Namespace is "Akka.Remote" or "Akka.Delivery.Internal";
+        IsTrial || InternalCurrentActorCellKeeper.Current?.Props.Type.Namespace is Converters.OfMessages or Converters.OfChunks;
 
     /// <summary>The reason why a type without a serializer of its own is not sent.</summary>
     public static string Unnamed(Type type) => $"{type} has no declared name: give it [Name(\"a-name\")], or put it into a record with one";

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Cluster.Tools.Singleton;
@@ -8,13 +7,6 @@ namespace Actors.Persistence.Failover;
 /// <summary>Finds entities and singletons in Akka's tree of actors.</summary>
 internal static class ActorTree
 {
-    private static readonly PropertyInfo? Actor = typeof(ActorCell).GetProperty("Actor", BindingFlags.Instance | BindingFlags.NonPublic);
-
-    public static bool SeesActors => Actor is not null;
-
-    /// <summary>Null before its start, and unless <see cref="SeesActors"/>.</summary>
-    public static object? ActorIn(ActorCell cell) => Actor?.GetValue(cell);
-
     /// <summary>Null unless the shard runs in this region.</summary>
     public static ActorRefWithCell? ShardIn(IActorRef region, string shard) =>
         (region as ActorRefWithCell)?.GetSingleChild(Uri.EscapeDataString(shard)) as ActorRefWithCell;

@@ -1,7 +1,9 @@
 using Actors.Hosting;
+using Actors.Wire;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Persistence.Failover;
 
@@ -13,6 +15,9 @@ internal sealed class FailoverFeature : NodeFeature
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Persistence, system => FastFailover.Of(system))];
 
     public override IEnumerable<FeatureCheck> HealthChecks => [new("failover", system => FastFailover.Of(system).Health)];
+
+    public override IEnumerable<AkkaUse> AkkaUses =>
+        [MailboxAccess.Use, LateDeallocations.Use, Joins.Use, Reconnects.Use, EarlyTicks.Use, HandOffRepeats.Use, StateWrites.Use];
 
     // Mailboxes need the two setups while Akka still creates the actor system.
     public override void Configure(AkkaConfigurationBuilder akka) =>

@@ -9,9 +9,6 @@ internal sealed class FailoverPlugin(ActorSystem system, Gates gates) : ActorPro
 {
     private readonly string _guardian = ActorTree.GuardianOfSharding(system);
 
-    /// <summary>False when this version of Akka lacks a part that a repeater needs.</summary>
-    public static bool CanRepeat => HandOffRepeater.IsPossible && StateWriteRepeater.IsPossible;
-
     public static void Register(ActorSystem system)
     {
         if (system.Settings.Setup.Get<Gates>() is { HasValue: true, Value: var gates })

@@ -6,6 +6,7 @@ using Akka.Cluster.SBR;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Hosting;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Persistence.Failover;
 
@@ -47,7 +48,7 @@ internal static class FailoverSettings
             Set(Identification, "200ms");
         builder.AddHocon($"{Delivery} = 2 d", HoconAddMode.Append);     // after that, a partition without a quorum ends in quarantines
         NodeRole.Add(builder, AkkaMembers.Role);
-        if (ReconnectStrategy.IsPossible)
+        if (Reconnects.Use.IsComplete)
             NodeRole.Add(builder, ReconnectStrategy.Role);
 
         void Set(string key, string? value) => builder.AddHocon($"{key} = {JsonSerializer.Serialize(value ?? "")}", HoconAddMode.Prepend);

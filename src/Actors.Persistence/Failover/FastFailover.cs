@@ -7,7 +7,6 @@ using Actors.Hosting.Platform;
 using Actors.Persistence.Monitoring;
 using Actors.Replication;
 using Actors.Timing;
-using Actors.Wire;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
@@ -66,10 +65,6 @@ internal sealed class FastFailover : IExtension
         var joinPolicy = new JoinPolicy(_renewer, _members, _clock, IHostedNode.Of(system).IsNew);
         var joinGuard = new JoinGuard(system, joinPolicy, _members, limit => node.ClientOf(journal).StatusAsync(limit));
         _health = new FailoverHealth(_renewer, gates, _members, joinGuard, _clock, _log);
-        if (!GossipAccelerator.IsPossible || !HeldJoins.IsPossible || !FailoverPlugin.CanRepeat)
-            _log.Warning("failovers take some seconds longer with {0}: update Actors.Persistence", VersionNames.OfAkka);
-        if (!ReconnectStrategy.IsPossible)
-            _log.Warning("death watch may be wrong after a partition with {0}: update Actors.Persistence", VersionNames.OfAkka);
 
         _members.Dropped += OnDropped;
         _members.Published += OnPublished;

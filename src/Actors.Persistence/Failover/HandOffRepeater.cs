@@ -1,6 +1,5 @@
-using System.Reflection;
 using Akka.Actor;
-using Akka.Cluster.Sharding;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Persistence.Failover;
 
@@ -15,13 +14,6 @@ internal sealed class HandOffRepeater
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(2);
 
-    private static readonly Type? Worker = TypeOf("RebalanceWorker");
-    private static readonly ConstructorInfo? BeginHandOff = TypeOf("BeginHandOff")?.GetConstructor([typeof(string)]);
-    private static readonly ConstructorInfo? HandOff = TypeOf("HandOff")?.GetConstructor([typeof(string)]);
-    private static readonly FieldInfo? Shard = FieldOf<string>("_shard");
-    private static readonly FieldInfo? Region = FieldOf<IActorRef>("_shardRegionFrom");
-    private static readonly FieldInfo? Remaining = FieldOf<ISet<IActorRef>>("_remaining");
-
     private readonly ActorCell _worker;
     private readonly Gate _gate;
     private readonly string _shard;
@@ -32,25 +24,17 @@ internal sealed class HandOffRepeater
     {
         _worker = cell;
         _gate = gate;
-        _shard = (string)Shard!.GetValue(worker)!;
-        _region = (IActorRef)Region!.GetValue(worker)!;
-        _remaining = (ISet<IActorRef>)Remaining!.GetValue(worker)!;
+        _shard = (string)HandOffRepeats.Shard!.GetValue(worker)!;
+        _region = (IActorRef)HandOffRepeats.Region!.GetValue(worker)!;
+        _remaining = (ISet<IActorRef>)HandOffRepeats.Remaining!.GetValue(worker)!;
     }
-
-    public static bool IsPossible { get; } =
-        Array.TrueForAll<MemberInfo?>([BeginHandOff, HandOff, Shard, Region, Remaining], member => member is not null);
 
     /// <param name="gate">The gate of the coordinator.</param>
     public static void StartIfWorker(ActorBase actor, ActorCell cell, Gate gate)
     {
-        if (IsPossible && actor.GetType() == Worker)
+        if (HandOffRepeats.Use.IsComplete && actor.GetType() == HandOffRepeats.Worker)
             _ = new HandOffRepeater(actor, cell, gate).RunAsync();
     }
-
-    private static Type? TypeOf(string name) => typeof(ShardRegion).Assembly.GetType($"Akka.Cluster.Sharding.ShardCoordinator+{name}");
-
-    private static FieldInfo? FieldOf<T>(string name) =>
-        Worker?.GetField(name, BindingFlags.Instance | BindingFlags.NonPublic) is { } field && field.FieldType == typeof(T) ? field : null;
 
     private async Task RunAsync()
     {
@@ -83,13 +67,13 @@ internal sealed class HandOffRepeater
     private bool RepeatBeginHandOff()
     {
         foreach (var region in _remaining)
-            region.Tell(BeginHandOff!.Invoke([_shard]), _worker.Self);
+            region.Tell(HandOffRepeats.Begin.For(_shard), _worker.Self);
         return _remaining.Count == 0;
     }
 
     private bool RepeatHandOff()
     {
-        _region.Tell(HandOff!.Invoke([_shard]), _worker.Self);
+        _region.Tell(HandOffRepeats.HandOff.For(_shard), _worker.Self);
         return true;
     }
 
@@ -101,7 +85,8 @@ internal sealed class HandOffRepeater
         try
         {
             await _region.Ask<ActorIdentity>(new Identify(null), AnswerLimit).ConfigureAwait(false);
-            return !await ExistsAsync(shard).ConfigureAwait(false) || !await ExistsAsync(shard, "HandOffStopper").ConfigureAwait(false);
+            return !await ExistsAsync(shard).ConfigureAwait(false)
+                || !await ExistsAsync(shard, ReservedIds.HandOffStopper).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {

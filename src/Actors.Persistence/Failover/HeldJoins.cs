@@ -1,36 +1,26 @@
-using System.Reflection;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Cluster;
 using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Persistence.Failover;
 
 /// <summary>Keeps Akka's last step of a join in the mailbox of its cluster daemon, until the <see cref="JoinGuard"/> allows it.</summary>
-/// <remarks>
-/// Seed nodes, Cluster.Bootstrap and <c>Cluster.Join</c> all end in that one message. It is not public. If a later Akka lacks it,
-/// nothing is held, and a process joins as it would without fast failover.
-/// </remarks>
+/// <remarks>Seed nodes, Cluster.Bootstrap and <c>Cluster.Join</c> all end in that one message.</remarks>
 internal sealed class HeldJoins : Setup
 {
-    private const string Daemon = "/system/cluster/core/daemon";
-
-    private static readonly Type? JoinTo = typeof(Cluster).Assembly.GetType("Akka.Cluster.ClusterUserAction+JoinTo");
-    private static readonly PropertyInfo? Target = JoinTo?.GetProperty("Address");
-
     private readonly Lock _lock = new();
     private readonly List<Address> _wanted = [];        // this process's own address for a founding, and the last member to join
     private Address? _allowed;
     private bool _hasGuard;
     private bool _isOpen;
 
-    public static bool IsPossible => Target is not null;
-
     /// <summary>Null for each actor but the daemon.</summary>
     public static IMessageQueue? QueueFor(IActorRef owner, ActorSystem system)
     {
-        var isDaemon = IsPossible && owner.Path.Name == "daemon" && owner.Path.ToStringWithoutAddress() == Daemon;
+        var isDaemon = owner.Path.Name == "daemon" && owner.Path.ToStringWithoutAddress() == Joins.Daemon && Joins.Use.IsComplete;
         return isDaemon && system.Settings.Setup.Get<HeldJoins>() is { HasValue: true, Value: var joins } ? new Queue(joins, system) : null;
     }
 
@@ -98,7 +88,7 @@ internal sealed class HeldJoins : Setup
 
         public void Enqueue(IActorRef receiver, Envelope envelope)
         {
-            var target = envelope.Message.GetType() == JoinTo ? Target!.GetValue(envelope.Message) as Address : null;
+            var target = envelope.Message.GetType() == Joins.JoinTo ? Joins.Target!.GetValue(envelope.Message) as Address : null;
             if (target is null || !joins.TryHold(target, system))
                 _queue.Enqueue(receiver, envelope);
         }

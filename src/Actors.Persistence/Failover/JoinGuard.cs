@@ -4,6 +4,7 @@ using Actors.Hosting.Monitoring;
 using Actors.Replication;
 using Akka.Actor;
 using Akka.Cluster;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Persistence.Failover;
 
@@ -75,7 +76,7 @@ internal sealed class JoinGuard(
         if (Now >= _pingAt.GetValueOrDefault(run))
         {
             _pingAt[run] = Now + AskInterval;
-            var receiver = new RootActorPath(AkkaMembers.AddressOf(run)) / "system" / "cluster" / "heartbeatReceiver";
+            var receiver = new RootActorPath(AkkaMembers.AddressOf(run)) / "system" / "cluster" / Joins.HeartbeatReceiver;
             system.ActorSelection(receiver).ResolveOne(PingLimit)
                 .ContinueWith(ping => ping is { Exception: null, IsCanceled: false } && _reached.TryAdd(run, true), TaskScheduler.Default);
         }

@@ -1,8 +1,7 @@
-using System.Reflection;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Dispatch.MessageQueues;
-using Akka.Event;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Persistence.Failover;
 
@@ -14,11 +13,6 @@ namespace Actors.Persistence.Failover;
 /// </remarks>
 internal sealed class LateDeallocationGuard(IMessageQueue inner, ActorCell region) : IMessageQueue, IQueueWrapper
 {
-    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
-
-    private static readonly FieldInfo? Coordinator = typeof(ShardRegion).GetField("_coordinator", Private);
-    private static readonly Type? Report = typeof(ShardRegion).Assembly.GetType("Akka.Cluster.Sharding.ShardCoordinator+ShardStopped");
-
     private Action? _restore;
 
     public IMessageQueue Inner => inner;
@@ -35,10 +29,7 @@ internal sealed class LateDeallocationGuard(IMessageQueue inner, ActorCell regio
 
     public static void Wrap(ActorCell region)
     {
-        var isPossible = MailboxQueues.CanReplace && ActorTree.SeesActors && Coordinator is not null && Report is not null;
-        if (!isPossible)
-            region.System.Log.Warning("with this Akka, entities of {0} may run twice: update Actors.Persistence", region.Self.Path.Name);
-        else if (region.Mailbox is { } mailbox)
+        if (LateDeallocations.Use.IsComplete && region.Mailbox is { } mailbox)
             MailboxQueues.WrapOnce(mailbox, queue => new LateDeallocationGuard(queue, region));
     }
 
@@ -59,17 +50,18 @@ internal sealed class LateDeallocationGuard(IMessageQueue inner, ActorCell regio
 
     private void FilterDuringThisMessage()
     {
-        if (ActorTree.ActorIn(region) is not ShardRegion actor || Coordinator?.GetValue(actor) is not IActorRef coordinator)
+        var field = LateDeallocations.Coordinator!;
+        if (LateDeallocations.Actor!.GetValue(region) is not ShardRegion actor || field.GetValue(actor) is not IActorRef coordinator)
             return;
-        Coordinator.SetValue(actor, new WithoutReport(coordinator));
-        _restore = () => Coordinator.SetValue(actor, coordinator);
+        field.SetValue(actor, new WithoutReport(coordinator));
+        _restore = () => field.SetValue(actor, coordinator);
     }
 
     private sealed class WithoutReport(IActorRef coordinator) : ForwardingRef(coordinator)
     {
         protected override void TellInternal(object message, IActorRef sender)
         {
-            if (message.GetType() != Report)
+            if (message.GetType() != LateDeallocations.Report)
                 Target.Tell(message, sender);
         }
     }

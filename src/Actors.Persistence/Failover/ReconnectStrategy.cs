@@ -1,8 +1,7 @@
-using System.Reflection;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
-using Akka.Remote;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Persistence.Failover;
 
@@ -16,23 +15,12 @@ internal sealed class ReconnectStrategy(ActorBase endpoint, ActorSystem system, 
     /// <summary>Marks the members with this strategy. Any other peer forgets its numbers, and expects that of this side too.</summary>
     public const string Role = "actors-keeps-system-messages";
 
-    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
-
-    private static readonly Type? Endpoint = typeof(RemoteSettings).Assembly.GetType("Akka.Remote.ReliableDeliverySupervisor");
-    private static readonly Type? Failure = typeof(RemoteSettings).Assembly.GetType("Akka.Remote.InvalidAssociation");
-    private static readonly PropertyInfo? PeerUid = Endpoint?.GetProperty("Uid");
-    private static readonly PropertyInfo? Quarantine = Failure?.GetProperty("DisassociationInfo");
-    private static readonly MethodInfo? OwnStrategy = Endpoint?.GetMethod(nameof(SupervisorStrategy), Private);
-    private static readonly MethodInfo? SetStrategy = typeof(Props).GetProperty(nameof(Props.SupervisorStrategy))?.SetMethod;
-
-    public static bool IsPossible { get; } =
-        PeerUid is not null && Quarantine is not null && OwnStrategy is not null && SetStrategy is not null;
-
     // Each endpoint has its own Props, and Akka reads their strategy after the plugins have run.
     public static void SetIfEndpoint(ActorBase actor, ActorCell cell)
     {
-        if (IsPossible && actor.GetType() == Endpoint && OwnStrategy!.Invoke(actor, null) is SupervisorStrategy own)
-            SetStrategy!.Invoke(cell.Props, [new ReconnectStrategy(actor, cell.System, own.Decider)]);
+        var isEndpoint = Reconnects.Use.IsComplete && actor.GetType() == Reconnects.Endpoint;
+        if (isEndpoint && Reconnects.OwnStrategy!.Invoke(actor, null) is SupervisorStrategy own)
+            Reconnects.SetStrategy!.Invoke(cell.Props, [new ReconnectStrategy(actor, cell.System, own.Decider)]);
     }
 
     protected override Directive Handle(IActorRef child, Exception exception) =>
@@ -45,9 +33,9 @@ internal sealed class ReconnectStrategy(ActorBase endpoint, ActorSystem system, 
             system.EventStream.Publish(new Error(cause, child.Path.ToString(), typeof(OneForOneStrategy), cause.Message));
     }
 
-    private static bool IsFailedAttempt(Exception e) => e.GetType() == Failure && Quarantine!.GetValue(e) is null;
+    private static bool IsFailedAttempt(Exception e) => e.GetType() == Reconnects.Failure && Reconnects.Quarantine!.GetValue(e) is null;
 
     private bool PeerKeepsMessages() =>
-        PeerUid!.GetValue(endpoint) is int uid
+        Reconnects.PeerUid!.GetValue(endpoint) is int uid
         && Cluster.Get(system).State.Members.Any(member => member.UniqueAddress.Uid == uid && member.HasRole(Role));
 }

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using System.Reflection;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.DistributedData;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Persistence.Failover;
 
@@ -13,22 +13,12 @@ namespace Actors.Persistence.Failover;
 /// </remarks>
 internal static class StateWriteRepeater
 {
-    private const string KeySuffix = "CoordinatorState";
-    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
-
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
-
-    private static readonly Type? Writer = typeof(IKey).Assembly.GetType("Akka.DistributedData.WriteAggregator");
-    private static readonly FieldInfo? Key = Writer?.GetField("_key", Private);
-    private static readonly FieldInfo? Write = Writer?.GetField("_write", Private);
-    private static readonly FieldInfo? Remaining = Writer?.GetField("Remaining", Private);
-
-    public static bool IsPossible { get; } = Key is not null && Write is not null && Remaining?.FieldType == typeof(IImmutableSet<Address>);
 
     public static void StartIfWriter(ActorBase actor, ActorCell cell)
     {
-        var key = IsPossible && actor.GetType() == Writer ? Key!.GetValue(actor) as IKey : null;
-        if (key?.Id.EndsWith(KeySuffix, StringComparison.Ordinal) is true)
+        var key = StateWrites.Use.IsComplete && actor.GetType() == StateWrites.Writer ? StateWrites.Key!.GetValue(actor) as IKey : null;
+        if (key?.Id.EndsWith(StateWrites.KeySuffix, StringComparison.Ordinal) is true)
             _ = RunAsync(actor, cell);
     }
 
@@ -41,7 +31,7 @@ internal static class StateWriteRepeater
             await Task.Delay(wait).ConfigureAwait(false);
             if (cell.IsTerminated)
                 return;
-            var silent = (IImmutableSet<Address>)Remaining!.GetValue(writer)!;
+            var silent = (IImmutableSet<Address>)StateWrites.Remaining!.GetValue(writer)!;
             var hasLostMember = !silent.IsSubsetOf(cluster.State.Members.Select(member => member.Address));
             if (hasLostMember)
             {
@@ -49,8 +39,9 @@ internal static class StateWriteRepeater
                 return;
             }
 
+            var write = StateWrites.Write!.GetValue(writer);
             foreach (var address in silent)
-                cell.System.ActorSelection(cell.Parent.Path.ToStringWithAddress(address)).Tell(Write!.GetValue(writer), cell.Self);
+                cell.System.ActorSelection(cell.Parent.Path.ToStringWithAddress(address)).Tell(write, cell.Self);
         }
     }
 }

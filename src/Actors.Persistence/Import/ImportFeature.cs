@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Actors.Hosting;
+using Actors.Wire;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -24,6 +25,8 @@ internal sealed class ImportFeature : NodeFeature
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Import, system => SqlImports.Of(system).Start(_plan))];
 
     public override IEnumerable<FeatureCheck> HealthChecks => [new("import", system => SqlImports.Of(system).CheckHealth())];
+
+    public override IEnumerable<AkkaUse> AkkaUses => [AkkaInternals.StartOrder.Use];
 
     public static IReadOnlyList<ImportPlan> PlansOf(ActorSystem system) =>
         [.. NodePlan.Of(system).Features.OfType<ImportFeature>().Select(import => import._plan)];

@@ -5,6 +5,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Persistence.Members;
 
@@ -70,8 +71,10 @@ internal sealed class EntityHealth(ExtendedActorSystem system) : IExtension
                 continue;
             var members = up.FindAll(member => coordinator.Role.Length == 0 || member.HasRole(coordinator.Role));
             if (members is [var oldest, ..])
-                yield return new Need(oldest.UniqueAddress, $"{Uri.EscapeDataString(name)}Coordinator", name, coordinator);
-            var replicator = coordinator.Role.Length == 0 ? "replicator" : $"{Uri.EscapeDataString(coordinator.Role)}Replicator";
+                yield return new Need(oldest.UniqueAddress, Uri.EscapeDataString(name) + ShardingActors.Coordinator, name, coordinator);
+            var replicator = coordinator.Role.Length == 0
+                ? ShardingActors.Replicator
+                : Uri.EscapeDataString(coordinator.Role) + ShardingActors.RoleReplicator;
             foreach (var member in coordinator.NeedsReplicator() ? members : [])
                 yield return new Need(member.UniqueAddress, replicator, name, Coordinator: null);
         }

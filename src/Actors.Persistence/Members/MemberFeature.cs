@@ -1,6 +1,8 @@
 using Actors.Hosting;
+using Actors.Wire;
 using Akka.Actor;
 using Microsoft.Extensions.Hosting;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Persistence.Members;
 
@@ -15,6 +17,8 @@ internal sealed class MemberFeature(IReadOnlyDictionary<string, int> shards, IHo
         [StartStep.In(NodeStage.Persistence, system => Guard?.Hold(system)), StartStep.In(NodeStage.Application, Start)];
 
     public override IEnumerable<FeatureCheck> HealthChecks => [new("entities", system => EntityHealth.Of(system).Check())];
+
+    public override IEnumerable<AkkaUse> AkkaUses => Guard is null ? [ShardingActors.Use] : [ShardingActors.Use, RegionPlugins.Use];
 
     private void Start(ActorSystem system)
     {

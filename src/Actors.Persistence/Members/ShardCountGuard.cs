@@ -36,8 +36,6 @@ internal sealed class ShardCountGuard(IReadOnlyDictionary<string, int> shards, I
     public void Hold(ActorSystem system)
     {
         var regions = RegionHolds.Of(system);
-        if (!regions.IsPossible)
-            system.Log.Warning("with this version of Akka, entities start before the numbers of shards are compared: use an earlier one");
         _holds.AddRange(_entities.Select(entity => regions.Hold(entity.Name)));
 
         // A held region would not answer the request to hand its shards over.

@@ -40,7 +40,7 @@ internal sealed class StandbyCoordinators(ActorSystem system) : IExtension
                 continue;
             var hasRole = coordinator.Role.Length == 0 || cluster.SelfRoles.Contains(coordinator.Role);
             var hasRegion = system.HasExtension<ClusterSharding>() && ClusterSharding.Get(system).ShardTypeNames.Contains(name);
-            if (hasRole && !hasRegion && RegionHolds.Of(system).IsPossible)
+            if (hasRole && !hasRegion && RegionHolds.IsPossible)
                 await StandByAsync(name, coordinator, stop).ConfigureAwait(false);
         }
     }

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Reflection;
 using System.Text;
 using System.Text.Json;
+using Actors.Wire;
 
 namespace Actors.Simulator;
 
@@ -95,6 +96,8 @@ internal static class ChildProgram
             SqliteFiles.ClearPools();
             cluster = new SimulatedCluster(job, context);
             Log = cluster.RunLog;
+            if (!AkkaInternals.SimulatedRuns.Use.IsComplete)
+                Console.WriteLine(AkkaCheck.LineOf([AkkaInternals.SimulatedRuns.Use]));
             new QuietTime(machine, context.Owner, isBusy: () => cluster.Nodes.Any(node => node.HasCalls)).Tick();
             _ = TestAsync(cluster);
         }

@@ -1,8 +1,8 @@
 using System.Collections;
 using System.Diagnostics;
 using System.Reflection;
-using Akka.Util;
 using Akka.Util.Internal;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Simulator;
 
@@ -31,7 +31,7 @@ internal static class StaticFields
             }
         }
 
-        typeof(ThreadLocalRandom).GetField("_seed", Static)?.SetValue(obj: null, new Random(seed).Next(1 << 30));
+        SimulatedRuns.Seed?.SetValue(obj: null, new Random(seed).Next(1 << 30));
     }
 
     /// <summary>EF Core keeps its services in a static cache. Their own caches remember the time of an earlier run.</summary>
@@ -46,12 +46,7 @@ internal static class StaticFields
     }
 
     /// <summary>Akka's heartbeats carry the time since the first use of its clock. Call this within a run.</summary>
-    public static void RestartAkkaClock()
-    {
-        var fields = typeof(ThreadLocalRandom).Assembly.GetType("Akka.Util.MonotonicClock")?.GetFields(Static) ?? [];
-        foreach (var clock in fields.Select(ValueOf).OfType<Stopwatch>())
-            clock.Restart();
-    }
+    public static void RestartAkkaClock() => (SimulatedRuns.Clock?.GetValue(obj: null) as Stopwatch)?.Restart();
 
     /// <summary>The values of the fields, and the sizes of collections, by the names of the fields.</summary>
     public static List<(string Name, object? Value)> Read(IEnumerable<Assembly> assemblies) =>

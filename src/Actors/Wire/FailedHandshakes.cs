@@ -1,7 +1,7 @@
 using System.Net.Sockets;
-using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Wire;
 
@@ -19,19 +19,16 @@ internal sealed class FailedHandshakes(ExtendedActorSystem system) : MinimalActo
 
         // With akka.loglevel = OFF, Akka would publish no error. No logger subscribes here, so the log stays empty.
         if (system.EventStream.LogLevel > LogLevel.ErrorLevel)
-            SetLevel(system.EventStream, LogLevel.ErrorLevel);
+            HandshakeErrors.SetLevel?.Invoke(system.EventStream, [LogLevel.ErrorLevel]);
     }
 
     protected override void TellInternal(object message, IActorRef sender)
     {
         if (message is Error { Message: LogMessage line, LogSource: var source }
-            && line.Format.StartsWith("TLS handshake failed on channel", StringComparison.Ordinal)
-            && source.Contains("TcpClientHandler", StringComparison.Ordinal))
+            && line.Format.StartsWith(HandshakeErrors.Line, StringComparison.Ordinal)
+            && source.Contains(HandshakeErrors.Source, StringComparison.Ordinal))
         {
             throw new SocketException((int)SocketError.ConnectionReset);    // Akka.Remote treats it as an ordinary end of the connection
         }
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_LogLevel")]
-    private static extern void SetLevel(LoggingBus bus, LogLevel level);
 }

@@ -1,8 +1,8 @@
 using System.Net.Sockets;
-using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Util;
+using static Actors.Wire.AkkaInternals;
 
 namespace Actors.Wire;
 
@@ -19,9 +19,6 @@ namespace Actors.Wire;
 /// </remarks>
 internal sealed class RefusedPeers : ILoggingAdapter
 {
-    /// <summary>The name of Akka's type, which is not public.</summary>
-    public const string Reason = "TlsHandshakeFailureReason";
-
     private readonly CoordinatedShutdown _shutdown;
     private readonly ILoggingAdapter _log;
 
@@ -43,25 +40,21 @@ internal sealed class RefusedPeers : ILoggingAdapter
     public bool IsErrorEnabled => _log.IsErrorEnabled;
 
     /// <summary>Protects <paramref name="system"/>. Every entry point of the library calls it.</summary>
+    /// <inheritdoc cref="AkkaCheck.RequireSafety" path="/exception"/>
     public static void Survive(ActorSystem system)
     {
+        if (!HasAkkasTls((ExtendedActorSystem)system))
+            return;
+        AkkaCheck.Of(system).Require(HandshakeErrors.Use, HandshakeShutdowns.Use);
         var shutdown = CoordinatedShutdown.Get(system);
-        try
+        lock (shutdown)
         {
-            lock (shutdown)
-            {
-                ref var log = ref LogOf(shutdown);
-                if (log is RefusedPeers)
-                    return;
-                log = new RefusedPeers(shutdown, log);
-                _ = StartOf(shutdown);
-                FailedHandshakes.Intercept(system);
-            }
-        }
-        catch (MissingMemberException e)
-        {
-            system.Log.Warning(
-                "{0} ends the actor system when a TLS handshake with another node fails: {1}", VersionNames.OfAkka, e.Message);
+            var log = (ILoggingAdapter?)HandshakeShutdowns.Log?.GetValue(shutdown);
+            if (log is RefusedPeers)
+                return;
+            if (HandshakeShutdowns.Use.IsComplete)
+                HandshakeShutdowns.Log!.SetValue(shutdown, new RefusedPeers(shutdown, log!));
+            FailedHandshakes.Intercept(system);
         }
     }
 
@@ -81,17 +74,23 @@ internal sealed class RefusedPeers : ILoggingAdapter
             _log.Log(logLevel, cause, format);
     }
 
-    private void RefuseShutdown()
+    // Our own transport begins no shutdown.
+    private static bool HasAkkasTls(ExtendedActorSystem system)
     {
-        if (_shutdown.ShutdownReason?.GetType().Name != Reason)
-            return;
-        StartOf(_shutdown).Value = null!;
-        throw new SocketException((int)SocketError.ConnectionReset);    // Akka.Remote treats it as an ordinary end of the connection
+        var config = system.Settings.Config;
+        var transports = system.Provider is LocalActorRefProvider ? [] : config.GetStringList("akka.remote.enabled-transports", []);
+        return transports.Any(block => config.GetBoolean($"{block}.enable-ssl") && !IsOurs(block));
+
+        bool IsOurs(string block) => config.GetString($"{block}.shared-transport-class", config.GetString($"{block}.transport-class", ""))
+            .StartsWith("Actors.", StringComparison.Ordinal);
     }
 
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "<Log>k__BackingField")]
-    private static extern ref ILoggingAdapter LogOf(CoordinatedShutdown shutdown);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_runStarted")]
-    private static extern ref AtomicReference<CoordinatedShutdown.Reason> StartOf(CoordinatedShutdown shutdown);
+    private void RefuseShutdown()
+    {
+        if (_shutdown.ShutdownReason?.GetType() != HandshakeShutdowns.Reason)
+            return;
+        var start = (AtomicReference<CoordinatedShutdown.Reason>)HandshakeShutdowns.Start!.GetValue(_shutdown)!;
+        start.Value = null!;
+        throw new SocketException((int)SocketError.ConnectionReset);    // Akka.Remote treats it as an ordinary end of the connection
+    }
 }

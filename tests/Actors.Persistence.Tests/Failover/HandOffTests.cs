@@ -32,9 +32,6 @@ public sealed class HandOffTests
         Answer,
     }
 
-    [Fact]
-    public void This_version_of_Akka_has_the_worker_and_the_messages_of_a_hand_off() => Assert.True(HandOffRepeater.IsPossible);
-
     [Fact, Gate]
     public async Task A_shard_serves_again_although_each_message_of_its_hand_off_is_lost_once()
     {

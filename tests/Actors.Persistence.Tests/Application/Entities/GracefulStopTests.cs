@@ -17,10 +17,6 @@ public sealed class GracefulStopTests
     private readonly Witness _witness = new();
 
     [Fact]
-    public void Akka_shows_the_queue_of_a_mailbox_and_the_writes_of_an_actor() =>
-        Assert.True(MailboxQueues.CanReplace && GracefulStop.SeesWrites);
-
-    [Fact]
     public void Work_that_shrinks_has_no_time_limit_and_work_that_stays_has_one()
     {
         var stop = new GracefulStop(TimeSpan.FromSeconds(60));

@@ -1,7 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
+using Actors.Wire;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using Akka.IO;
 using Akka.Remote.Transport.DotNetty;
 
 namespace Actors.Hosting.Connections;
@@ -9,15 +11,16 @@ namespace Actors.Hosting.Connections;
 /// <summary>Reads the application's own TLS settings of Akka.Remote, and checks peers as Akka's transport does.</summary>
 internal static class ApplicationTls
 {
+    private const string UsesThumbprint = "use-thumbprint-over-file";
+
     /// <summary>For settings without a validator. <see cref="ConnectionTls.Of"/> reads the others.</summary>
     /// <param name="config">The block <c>akka.remote.dot-netty.tcp</c>.</param>
-    /// <exception cref="ConfigurationException">The settings name no certificate with a key.</exception>
+    /// <exception cref="ConfigurationException">The settings name no certificate.</exception>
     public static ConnectionTls Of(ActorSystem system, Config config, ILoggingAdapter log)
     {
         var ssl = system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true } given ? given.Value : Read(config.GetConfig("ssl"));
-        if (!ssl.Certificate.HasPrivateKey)
-            throw new ConfigurationException($"the certificate {ssl.Certificate.Subject} of Akka.Remote has no private key: add it");
-        return new ConnectionTls(ssl.Certificate, CheckOf(ssl, log), log) { IsMutual = ssl.RequireMutualAuthentication };
+        var certificate = new ApplicationCertificate(ssl, AkkaCheck.Of(system), log);
+        return new ConnectionTls(certificate, CheckOf(ssl, log), log) { IsMutual = ssl.RequireMutualAuthentication };
     }
 
     private static CertificateValidationCallback CheckOf(DotNettySslSetup ssl, ILoggingAdapter log)
@@ -34,19 +37,36 @@ internal static class ApplicationTls
     {
         var suppresses = ssl.GetBoolean("suppress-validation");
         var where = ssl.GetConfig("certificate");
-        var certificate = where.GetBoolean("use-thumbprint-over-file") ? FromStore(where, validOnly: !suppresses) : FromFile(where);
         var isMutual = ssl.GetBoolean("require-mutual-authentication", true);
-        return new DotNettySslSetup(certificate, suppresses, isMutual, ssl.GetBoolean("validate-certificate-hostname"));
+        var checksHost = ssl.GetBoolean("validate-certificate-hostname");
+        if (SourceOf(where) is { } source)
+            return DotNettySslSetup.FromSource(source, suppresses, isMutual, checksHost, customValidator: null);
+        var certificate = where.GetBoolean(UsesThumbprint) ? FromStore(where, validOnly: !suppresses) : FromFile(where);
+        return new DotNettySslSetup(certificate, suppresses, isMutual, checksHost);
+    }
+
+    /// <summary>Null when the settings name one fixed certificate.</summary>
+    private static TlsCertificateSource? SourceOf(Config where)
+    {
+        if (where.GetString("common-name") is { } name && !string.IsNullOrWhiteSpace(name))
+        {
+            var store = where.GetString("store-name") is { Length: > 0 } given ? given : nameof(StoreName.My);
+            return TlsCertificateSource.FromStore(name, store, Parse<StoreLocation>(where.GetString("store-location")));
+        }
+
+        var isFolder = !where.GetBoolean(UsesThumbprint) && Directory.Exists(where.GetString("path"));
+        return isFolder ? TlsCertificateSource.FromFolder(where.GetString("path"), where.GetString("password"), FlagsOf(where)) : null;
     }
 
     private static X509Certificate2 FromFile(Config where)
     {
         if (where.GetString("path") is not { Length: > 0 } path)
             throw new ConfigurationException("with enable-ssl, this transport needs actors.tls.folder, or a certificate in SslOptions");
-        var flags = where.GetStringList("flags", [])
-            .Aggregate(X509KeyStorageFlags.DefaultKeySet, (all, flag) => all | Parse<X509KeyStorageFlags>(flag));
-        return X509CertificateLoader.LoadPkcs12FromFile(path, where.GetString("password"), flags);
+        return X509CertificateLoader.LoadPkcs12FromFile(path, where.GetString("password"), FlagsOf(where));
     }
+
+    private static X509KeyStorageFlags FlagsOf(Config where) => where.GetStringList("flags", [])
+        .Aggregate(X509KeyStorageFlags.DefaultKeySet, (all, flag) => all | Parse<X509KeyStorageFlags>(flag));
 
     private static X509Certificate2 FromStore(Config where, bool validOnly)
     {

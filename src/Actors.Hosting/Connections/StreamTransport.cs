@@ -11,8 +11,8 @@ namespace Actors.Hosting.Connections;
 
 /// <summary>A transport for Akka.Remote, with or without TLS. It has the addresses and frames of Akka's own.</summary>
 /// <remarks>
-/// Akka's transport sends no intermediate certificates, downloads those that it lacks, and keeps the certificate from its start.
-/// It has no setting against any of this. It also wakes a thread and calls the system for each message, unless it holds messages back.
+/// Akka's transport sends no intermediate certificates, and downloads those that it lacks.
+/// It has no setting against this. It also wakes a thread and calls the system for each message, unless it holds messages back.
 /// </remarks>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "Akka calls Shutdown.")]
 internal sealed class StreamTransport : Transport
@@ -49,8 +49,10 @@ internal sealed class StreamTransport : Transport
 
     public override bool IsResponsibleFor(Address remote) => true;
 
-    public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
+    public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
+        if (_tls?.Own is { } certificate)
+            await certificate.StartAsync(System.Scheduler).ConfigureAwait(false);
         var host = Config.GetString("hostname") is { Length: > 0 } bound ? bound : IPAddress.Any.ToString();
         var at = new NodeAddress(host, Config.GetInt("port")).EndPoint;
         _listener = new Socket(at.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -64,7 +66,7 @@ internal sealed class StreamTransport : Transport
             Config.GetString("public-hostname") is { Length: > 0 } name ? name : host,
             Config.GetInt("public-port") is > 0 and var port ? port : ((IPEndPoint)_listener.LocalEndPoint!).Port);
         _ = AcceptAsync(_listener);
-        return Task.FromResult((_address, _akka));
+        return (_address, _akka);
     }
 
     public override async Task<AssociationHandle> Associate(Address remoteAddress)

@@ -128,7 +128,7 @@ public sealed class NodeIdentity
     }
 
     /// <summary>The TLS of further connections between nodes. It logs nothing.</summary>
-    internal ConnectionTls ToConnectionTls() => new(Certificate, Accepts, NoLogger.Instance);
+    internal ConnectionTls ToConnectionTls() => new(own: null, Accepts, NoLogger.Instance);
 
     /// <summary>Refuses a listed certificate that was made for another machine. One from an authority names the node instead.</summary>
     /// <exception cref="ConfigurationException">The certificate does not name <paramref name="host"/>.</exception>

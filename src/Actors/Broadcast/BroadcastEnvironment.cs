@@ -9,6 +9,8 @@ namespace Actors.Broadcast;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BroadcastEnvironment
 {
+    private readonly ConcurrentDictionary<GroupId, DeliveryCounter> _counters = [];
+
     /// <summary>This node.</summary>
     public required NodeId Node { get; init; }
 
@@ -44,4 +46,6 @@ public sealed record BroadcastEnvironment
 
     /// <summary>Cancelled when the actors have stopped. It ends all calls.</summary>
     internal CancellationToken Ended { get; init; }
+
+    internal DeliveryCounter CounterOf(GroupId group) => _counters.GetOrAdd(group, _ => new DeliveryCounter());
 }

@@ -32,7 +32,7 @@ internal sealed class BroadcastHandle : IBroadcast
         foreach (var group in groups)
         {
             handle._groups[group.Id] = group.Includes(environment.Node)
-                ? new BroadcastGroup(group, message => handle.Tell(group.Id, message), environment.Continuations, environment.Ended)
+                ? new BroadcastGroup(group, message => handle.Tell(group.Id, message), environment)
                 : new OutsideGroup(group, environment.Node);
         }
 
@@ -71,14 +71,17 @@ internal sealed class BroadcastHandle : IBroadcast
 
     /// <summary>A group of this node with a smaller buffer for each reader. A simulation seldom fills the usual one.</summary>
     public IBroadcastGroup GroupWithBuffer(GroupId id, int buffered) =>
-        new BroadcastGroup(Group(id).Settings, m => Tell(id, m), _environment.Continuations, _environment.Ended) { Buffered = buffered };
+        new BroadcastGroup(Group(id).Settings, m => Tell(id, m), _environment) { Buffered = buffered };
 
     private void Tell(GroupId group, object message) => _node.Tell(new ForParticipant(group, message), ActorRefs.NoSender);
 
-    private sealed class BroadcastGroup(
-        BroadcastSettings settings, Action<object> participant, TaskCreationOptions continuations, CancellationToken ended)
+    private sealed class BroadcastGroup(BroadcastSettings settings, Action<object> participant, BroadcastEnvironment environment)
         : IBroadcastGroup
     {
+        private readonly TaskCreationOptions _continuations = environment.Continuations;
+        private readonly CancellationToken _ended = environment.Ended;
+        private readonly DeliveryCounter _counter = environment.CounterOf(settings.Id);
+
         /// <summary>How many deliveries a slow reader may be behind.</summary>
         public int Buffered { get; init; } = Math.Max(10_000, settings.DeliveredKept);
 
@@ -86,8 +89,8 @@ internal sealed class BroadcastHandle : IBroadcast
 
         public Task<(BroadcastResult Result, MessageId Id)> BroadcastAsync(ReadOnlyMemory<byte> payload)
         {
-            var atEnd = ended.IsCancellationRequested ? BroadcastResult.NotAMember : BroadcastResult.Unknown;
-            var done = new PendingCall<(BroadcastResult, MessageId)>((atEnd, default), continuations, ended);
+            var atEnd = _ended.IsCancellationRequested ? BroadcastResult.NotAMember : BroadcastResult.Unknown;
+            var done = new PendingCall<(BroadcastResult, MessageId)>((atEnd, default), _continuations, _ended);
 
             // Members keep and send the message after the call has ended. One that is too long is only measured.
             var owned = payload.Length > settings.MaxMessageBytes ? payload : payload.ToArray();
@@ -97,7 +100,7 @@ internal sealed class BroadcastHandle : IBroadcast
 
         public Task<BroadcastView> MembersAsync()
         {
-            var done = new PendingCall<BroadcastView>(new BroadcastView(0, [], IsWhole: false), continuations, ended);
+            var done = new PendingCall<BroadcastView>(new BroadcastView(0, [], IsWhole: false), _continuations, _ended);
             participant(new AskMembers(done.Complete));
             return done.Task;
         }
@@ -108,7 +111,7 @@ internal sealed class BroadcastHandle : IBroadcast
 
         private Task<string> ChangeAsync(NodeId node, bool joins)
         {
-            var done = new PendingCall<string>(ended.IsCancellationRequested ? NotChanged : MayBeChanged, continuations, ended);
+            var done = new PendingCall<string>(_ended.IsCancellationRequested ? NotChanged : MayBeChanged, _continuations, _ended);
 
             // The group may take a restarted member in before the operator does.
             var alreadyMember = GroupView.AlreadyMember.With(node.Value);
@@ -117,14 +120,19 @@ internal sealed class BroadcastHandle : IBroadcast
         }
 
         public IAsyncEnumerable<Delivered> ListenAsync(long? after, CancellationToken cancellation) =>
-            ReadAsync(after is { } position ? new BroadcastCursor(Run: 0, position) : null, reportsGaps: false, cancellation);
+            ReadAsync(after is { } position ? new BroadcastCursor(Run: 0, position) : null, StartHere(), reportsGaps: false, cancellation);
 
-        public async IAsyncEnumerable<Delivered> SubscribeAsync(
-            BroadcastCursor? after, [EnumeratorCancellation] CancellationToken cancellation)
+        public IAsyncEnumerable<Delivered> SubscribeAsync(BroadcastCursor? after, CancellationToken cancellation) =>
+            FollowAsync(after, StartHere(), cancellation);
+
+        private LoopStart StartHere() => new(() => _counter.Value);
+
+        private async IAsyncEnumerable<Delivered> FollowAsync(
+            BroadcastCursor? after, LoopStart start, [EnumeratorCancellation] CancellationToken cancellation)
         {
             do
             {
-                await foreach (var delivered in ReadAsync(after, reportsGaps: true, cancellation).ConfigureAwait(false))
+                await foreach (var delivered in ReadAsync(after, start, reportsGaps: true, cancellation).ConfigureAwait(false))
                 {
                     after = delivered.Cursor;
                     yield return delivered;
@@ -132,23 +140,29 @@ internal sealed class BroadcastHandle : IBroadcast
 
                 after ??= BroadcastCursor.OfUnknownRun;     // the participant has restarted before this reader's first delivery
             }
-            while (!ended.IsCancellationRequested);
+            while (!_ended.IsCancellationRequested);
         }
 
         /// <summary>Reads until the reader is too slow or the participant restarts. Without reports of gaps, that is an error.</summary>
+        /// <param name="after">Null to begin at <paramref name="start"/>.</param>
         private async IAsyncEnumerable<Delivered> ReadAsync(
-            BroadcastCursor? after, bool reportsGaps, [EnumeratorCancellation] CancellationToken cancellation)
+            BroadcastCursor? after, LoopStart start, bool reportsGaps, [EnumeratorCancellation] CancellationToken cancellation)
         {
-            if (ended.IsCancellationRequested)
+            if (_ended.IsCancellationRequested)
                 throw new ObjectDisposedException(null, "the actor system has ended");      // a caller that listens again would spin
             var channel = Channel.CreateBounded<Delivered>(new BoundedChannelOptions(Buffered)
             {
                 SingleReader = true,
                 SingleWriter = true,
-                AllowSynchronousContinuations = continuations is TaskCreationOptions.None,
+                AllowSynchronousContinuations = _continuations is TaskCreationOptions.None,
             });
-            using var atEnd = ended.Register(() => channel.Writer.TryComplete());
-            participant(new Listen(after?.Position, Take, End) { Run = after?.Run ?? 0, ReportsGaps = reportsGaps });
+            using var atEnd = _ended.Register(() => channel.Writer.TryComplete());
+            participant(new Listen(after?.Position ?? start.Take(), Take, End)
+            {
+                IsFromCounter = after is null,
+                Run = after?.Run ?? 0,
+                ReportsGaps = reportsGaps,
+            });
             try
             {
                 await foreach (var delivered in channel.Reader.ReadAllAsync(cancellation).ConfigureAwait(false))
@@ -157,7 +171,7 @@ internal sealed class BroadcastHandle : IBroadcast
             finally
             {
                 channel.Writer.TryComplete();       // the next delivery finds the channel closed and ends the subscription
-                var hasReadAll = channel.Reader.Count == 0 && !ended.IsCancellationRequested;
+                var hasReadAll = channel.Reader.Count == 0 && !_ended.IsCancellationRequested;
                 if (hasReadAll && !settings.Spec.IsTotal)       // a total order has no digests
                     participant(new ListenerDone());
             }

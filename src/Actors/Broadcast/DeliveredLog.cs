@@ -4,10 +4,11 @@ namespace Actors.Broadcast;
 
 /// <summary>The messages that this incarnation has delivered and still keeps, and its listeners.</summary>
 /// <param name="run">See <see cref="BroadcastCursor.Run"/>.</param>
-internal sealed class DeliveredLog(int kept, ParticipantId member, long run)
+internal sealed class DeliveredLog(int kept, ParticipantId member, long run, DeliveryCounter counter)
 {
     private readonly Queue<Delivered> _log = new();
     private readonly List<Listen> _listeners = [];
+    private readonly long _countedBefore = run == 0 ? 0 : counter.Value;       // by earlier incarnations
 
     /// <summary>The position of the latest message. 0 when there is none.</summary>
     public long Last { get; private set; }
@@ -21,6 +22,7 @@ internal sealed class DeliveredLog(int kept, ParticipantId member, long run)
     public void Add(MessageId id, ReadOnlyMemory<byte> payload, long missed = 0)
     {
         var delivered = new Delivered(++Last, id, payload) { Missed = missed, Run = run };
+        counter.Value = _countedBefore + Last;
         _log.Enqueue(delivered);
         if (_log.Count > kept)
             _log.Dequeue();
@@ -41,6 +43,8 @@ internal sealed class DeliveredLog(int kept, ParticipantId member, long run)
     public void Add(Listen request)
     {
         var after = request.After ?? Last;
+        if (request.IsFromCounter)
+            after -= _countedBefore;
         if (request.Run != 0)
             after += request.Run - run;     // only the sum of a cursor's parts counts
         var isOfOtherRun = after < 0 || after > Last;
@@ -54,7 +58,7 @@ internal sealed class DeliveredLog(int kept, ParticipantId member, long run)
 
             var missed = isOfOtherRun ? Math.Max(GapEnd, 1) : GapEnd - after;
             after = GapEnd;
-            if (!request.Listener(new Delivered(after, new MessageId(member, 0), default) { Missed = missed, Run = run }))
+            if (!request.Listener(GapUpTo(after, missed)))
                 return;
         }
 
@@ -67,13 +71,16 @@ internal sealed class DeliveredLog(int kept, ParticipantId member, long run)
         _listeners.Add(request);
     }
 
+    /// <summary>The marker for one listener that lacks deliveries of this member.</summary>
+    public Delivered GapUpTo(long position, long missed) => new(position, new MessageId(member, 0), default) { Missed = missed, Run = run };
+
     /// <summary>This incarnation ends. If it delivered nothing, its listeners move to <paramref name="next"/>. Otherwise they are refused.</summary>
     public void EndFor(IActorRef next)
     {
         foreach (var request in _listeners)
         {
             if (Last == 0)
-                next.Tell(request with { After = 0, Run = 0 });
+                next.Tell(request with { After = 0, Run = 0, IsFromCounter = false });
             else
                 request.Refused(0, 0);
         }

@@ -33,15 +33,16 @@ public interface IBroadcastGroup
     /// <remarks>
     /// A reader that is too slow, or whose cursor is too old or of another run, gets such an item, and then the oldest kept delivery.
     /// After a cursor of another run, messages may come again. The stream ends with the actor system, and at once on a node that can
-    /// never be a member.
+    /// never be a member. Without a cursor, the first loop begins at this call, and each later one at its own start. Such a loop begins
+    /// with a gap if the member was still reading its log. A stream holds no messages until its loop begins.
     /// </remarks>
-    /// <param name="after">A <see cref="Delivered.Cursor"/>, or <see cref="BroadcastCursor.Start"/>. Null: from the next delivery.</param>
+    /// <param name="after">A <see cref="Delivered.Cursor"/>, or <see cref="BroadcastCursor.Start"/>. Null: from this call on.</param>
     /// <param name="cancellation">Ends the subscription.</param>
     IAsyncEnumerable<Delivered> SubscribeAsync(BroadcastCursor? after = null, CancellationToken cancellation = default) =>
         ListenAsync(after?.Position, cancellation);
 
     /// <summary>As <see cref="SubscribeAsync"/>, but it throws when the reader falls behind, and its position knows no run.</summary>
-    /// <param name="after">Start after this <see cref="Delivered.Position"/>. 0: with the first delivery. Null: with the next delivery.</param>
+    /// <param name="after">Start after this <see cref="Delivered.Position"/>. 0: with the first delivery. Null: from this call on.</param>
     /// <param name="cancellation">Ends the listening.</param>
     /// <exception cref="NotKeptException">
     /// The messages after <paramref name="after"/> are not all kept any more, the reader was too slow, or the participant has restarted.

@@ -21,6 +21,7 @@ internal sealed class LogParticipant : Participant
     private long _place;                // delivered up to here
     private bool _isReading;
     private bool _isUpToDate;           // true once this member has reached the end of its replica's log
+    private long _upToDateAt;           // the place at that time
     private readonly List<Listen> _listens = [];        // listeners that wait until then
     private readonly List<Listen> _ahead = [];          // listeners that resume at a place that this member has not reached
     private bool _isReadingEnd;
@@ -68,9 +69,18 @@ internal sealed class LogParticipant : Participant
             _listens.Add(m);
         else if (m.After > _place)
             _ahead.Add(m);
+        else if (m.IsFromCounter && m.After < _upToDateAt)
+            ListenAfterGap(m);
         else
             base.OnListen(m);
         ReadEnd();
+    }
+
+    // A starting member cannot tell old messages from those that came while it read the log.
+    private void ListenAfterGap(Listen m)
+    {
+        if (m.Listener(Deliveries.GapUpTo(_upToDateAt, missed: 1)))
+            base.OnListen(m with { After = _upToDateAt });
     }
 
     // The log transfers its own state, see BroadcastSettings.State.
@@ -209,7 +219,10 @@ internal sealed class LogParticipant : Participant
 
     private void BeUpToDate()
     {
+        if (_isUpToDate)
+            return;
         _isUpToDate = true;
+        _upToDateAt = _place;
         _listens.ForEach(OnListen);
         _listens.Clear();
     }

@@ -213,6 +213,9 @@ internal sealed record Listen(long? After, Func<Delivered, bool> Listener, Actio
     /// <summary>True to get a marker in place of deliveries that are not kept. Then only a restart refuses the listener.</summary>
     public bool ReportsGaps { get; init; }
 
+    /// <summary>True when the listener has named no place, and <see cref="After"/> is from the <see cref="DeliveryCounter"/>.</summary>
+    public bool IsFromCounter { get; init; }
+
     /// <summary>The run that counted <see cref="After"/>. See <see cref="BroadcastCursor.Run"/>.</summary>
     public long Run { get; init; }
 }

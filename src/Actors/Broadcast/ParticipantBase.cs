@@ -21,7 +21,7 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
         Random = new Random(environment.Seed);
         Log = Context.GetLogger();
         var run = settings.Spec.OrderedBy is Orderer.Log ? 0 : BroadcastCursor.RunOf(Id.Incarnation);
-        Deliveries = new DeliveredLog(settings.DeliveredKept, Id, run);
+        Deliveries = new DeliveredLog(settings.DeliveredKept, Id, run, environment.CounterOf(settings.Id));
         Early = new EarlyBroadcasts(settings);
         _startedAt = Now;
         _groupTag = new KeyValuePair<string, object?>("group", settings.Id.Value);

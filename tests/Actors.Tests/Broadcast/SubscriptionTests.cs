@@ -29,7 +29,7 @@ public sealed class SubscriptionTests
     [Fact]
     public void The_messages_that_a_log_has_forgotten_are_reported_once()
     {
-        var log = new DeliveredLog(kept: 10, member: default, run: 0);
+        var log = new DeliveredLog(kept: 10, member: default, run: 0, new DeliveryCounter());
         log.GoOnAfter(49);
         log.Add(id: default, payload: default, missed: 50);
         List<long> gaps = [];
@@ -133,6 +133,74 @@ public sealed class SubscriptionTests
             story.Run(0.02);
             return task.IsCompletedSuccessfully;
         }
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Without_a_cursor_the_first_loop_begins_at_the_call_and_a_later_loop_at_its_start(bool isLogged, bool reportsGaps)
+    {
+        using var story = new BroadcastStory(isLogged ? ByLog : new BroadcastSpec(), nodes: 1);
+        var group = story.Group.GroupAt(N(1));
+        Send(story, 1);
+        var items = reportsGaps ? group.SubscribeAsync() : group.ListenAsync();
+        Send(story, 2);
+
+        Assert.Equal(["n1.2", "n1.3"], Take(story, items.GetAsyncEnumerator(), 2).Select(Line));
+
+        var later = items.GetAsyncEnumerator();
+        var next = later.MoveNextAsync().AsTask();
+        Send(story, 1);
+        Assert.True(next.IsCompletedSuccessfully);
+        Assert.Equal("n1.4", Line(later.Current));
+    }
+
+    [Fact]
+    public void A_subscription_whose_loop_begins_too_late_gets_a_gap()
+    {
+        using var story = new BroadcastStory(new BroadcastSpec(), nodes: 1, group => group with { DeliveredKept = 2 });
+        Send(story, 1);
+        var items = story.Group.GroupAt(N(1)).SubscribeAsync();
+        Send(story, 5);
+
+        Assert.Equal(["missed 3", "n1.5", "n1.6"], Take(story, items.GetAsyncEnumerator(), 3).Select(Line));
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public void A_restart_of_the_participant_is_a_gap_only_after_the_call(bool isCalledBefore, int missed)
+    {
+        using var story = new BroadcastStory(new BroadcastSpec());
+        story.Group.Checker.MayMiss = true;
+        var group = story.Group.GroupAt(N(1));
+        var items = group.SubscribeAsync();
+        Send(story, 1);
+        var members = story.Group.MembersAt(N(1)).Members;
+        var later = members[0] with { Incarnation = members[0].Incarnation + 1 };
+        story.Inject(1, new Digest(story.Group.Settings.Id, members[1], Asks: false, [new Extent(later, 0, 0)]));
+        story.Run(5);
+        if (!isCalledBefore)
+            items = group.SubscribeAsync();
+        Send(story, 1);
+
+        Assert.Equal(missed, Take(story, items.GetAsyncEnumerator(), 1)[0].Missed);
+    }
+
+    [Fact]
+    public void A_subscription_from_before_its_member_has_read_the_log_begins_with_a_gap()
+    {
+        using var story = new BroadcastStory(ByLog, nodes: 1);
+        Send(story, 2);
+        story.Simulation.Node(N(1)).Crash();
+        story.Simulation.Node(N(1)).Restart();
+        var items = story.Group.GroupAt(N(1)).SubscribeAsync();
+        story.Run(3);
+        Send(story, 1);
+
+        Assert.Equal(["missed 1", "n1.3"], Take(story, items.GetAsyncEnumerator(), 2).Select(Line));
     }
 
     [Fact]

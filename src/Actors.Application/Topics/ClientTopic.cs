@@ -34,6 +34,8 @@ internal sealed class ClientTopic : ITopicEnd
         jobs.Repeat($"fetch the messages of {name}", Pause, FollowAsync);
     }
 
+    public long Present => _buffer.Last;
+
     // A larger frame would close the connection.
     public Task PublishAsync(ReadOnlyMemory<byte> payload, CancellationToken cancellation)
     {
@@ -43,8 +45,8 @@ internal sealed class ClientTopic : ITopicEnd
         return new GatewayRef(_router, _target).OperateAsync(frame, _timeout, cancellation);
     }
 
-    public IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(CancellationToken cancellation) =>
-        _buffer.ListenAsync(_buffer.Last, cancellation);
+    public IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, CancellationToken cancellation) =>
+        _buffer.ListenAsync(after == ITopicEnd.Unknown ? 0 : after, cancellation);
 
     private async Task FollowAsync(CancellationToken stop)
     {

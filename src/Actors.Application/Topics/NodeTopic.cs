@@ -26,6 +26,8 @@ internal sealed class NodeTopic : ITopicEnd
         jobs.Start($"keep the messages of {group.Settings.Id}", KeepAsync);
     }
 
+    public long Present => _caughtUpAt.IsCompletedSuccessfully ? Math.Max(_caughtUpAt.Result, _buffer.Last) : ITopicEnd.Unknown;
+
     public async Task PublishAsync(ReadOnlyMemory<byte> payload, CancellationToken cancellation)
     {
         try
@@ -39,14 +41,12 @@ internal sealed class NodeTopic : ITopicEnd
     }
 
     // A starting member cannot tell old messages from those that came while it caught up.
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync([EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var isEarly = !_caughtUpAt.IsCompleted;
-        var last = _buffer.Last;
         var caughtUpAt = await _caughtUpAt.WaitAsync(cancellation).ConfigureAwait(false);
-        if (isEarly && caughtUpAt > 0)
+        if (after == ITopicEnd.Unknown && caughtUpAt > 0)
             yield return default;
-        await foreach (var payload in _buffer.ListenAsync(Math.Max(last, caughtUpAt), cancellation).ConfigureAwait(false))
+        await foreach (var payload in _buffer.ListenAsync(Math.Max(after, caughtUpAt), cancellation).ConfigureAwait(false))
             yield return payload;
     }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
+using Actors.Broadcast;
 using Actors.Replication.Operations;
 using Actors.Wire;
 
@@ -39,11 +40,16 @@ public sealed class Topic<TMessage> where TMessage : class
         await end.PublishAsync(_codec.Encode(message), cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The messages from the start of the loop on. It ends only with the cancellation or with the actor system.</summary>
-    public async IAsyncEnumerable<TopicItem<TMessage>> ListenAsync([EnumeratorCancellation] CancellationToken cancellation = default)
+    /// <summary>The messages from this call on. It ends only with the cancellation or with the actor system.</summary>
+    /// <remarks>The stream holds no messages until its loop begins. A second loop over it hears those from its own start on.</remarks>
+    public IAsyncEnumerable<TopicItem<TMessage>> ListenAsync(CancellationToken cancellation = default) =>
+        ReadAsync(new LoopStart(() => _topic.Present), cancellation);
+
+    private async IAsyncEnumerable<TopicItem<TMessage>> ReadAsync(LoopStart start, [EnumeratorCancellation] CancellationToken cancellation)
     {
+        var after = start.Take();
         var end = await _topic.Started.WaitAsync(cancellation).ConfigureAwait(false);
-        await foreach (var payload in end.ListenAsync(cancellation).ConfigureAwait(false))
+        await foreach (var payload in end.ListenAsync(after, cancellation).ConfigureAwait(false))
             yield return new TopicItem<TMessage>(payload.IsEmpty ? null : Decode(payload));
     }
 

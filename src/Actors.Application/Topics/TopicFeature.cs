@@ -13,11 +13,17 @@ namespace Actors;
 /// <summary>One process's end of a topic.</summary>
 internal interface ITopicEnd
 {
+    /// <summary>In place of a cursor: the process does not know yet where the topic stands.</summary>
+    const long Unknown = -1;
+
+    /// <summary>The cursor after which a new listener begins.</summary>
+    long Present { get; }
+
     /// <exception cref="OperationFailedException">It was not sent, or with the outcome Unknown, perhaps.</exception>
     Task PublishAsync(ReadOnlyMemory<byte> payload, CancellationToken cancellation);
 
     /// <summary>An empty payload is a gap.</summary>
-    IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(CancellationToken cancellation);
+    IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, CancellationToken cancellation);
 }
 
 /// <summary>Starts a topic: as a member of its broadcast group on a node, and through gateways on a client.</summary>
@@ -31,6 +37,9 @@ internal sealed class TopicFeature(string name, Type messages) : NodeFeature
     public Type Messages => messages;
 
     public Task<ITopicEnd> Started => _started.Task;
+
+    /// <inheritdoc cref="ITopicEnd.Present"/>
+    public long Present => Started.IsCompletedSuccessfully ? Started.Result.Present : ITopicEnd.Unknown;
 
     /// <summary>Null on a client, and before the start.</summary>
     public NodeTopic? OnNode { get; private set; }

@@ -3,49 +3,36 @@ using Microsoft.Extensions.Caching.Hybrid;
 namespace Actors.Prices;
 
 /// <summary>A <see cref="HybridCache"/> without Redis. It drops each key that a topic names, and all keys after a gap.</summary>
-public sealed class CoherentCache(HybridCache cache, Topic<Invalidated> topic) : IHostedService
+/// <remarks>
+/// The name of an entry has a version, which an invalidation raises. Removing the entry would not be enough: a read that is under way
+/// would store its old value afterwards, and share it with later reads. Entries of old versions expire.
+/// </remarks>
+public sealed class CoherentCache(HybridCache cache, Topic<Invalidated> topic) : BackgroundService
 {
-    private readonly long[] _invalidations = new long[1024];        // by the hash of the key
+    private readonly IAsyncEnumerable<TopicItem<Invalidated>> _heard = topic.ListenAsync();      // from before the first read on
+    private readonly long[] _invalidations = new long[1 << 16];        // by the hash of the key
     private long _gaps;
 
-    public async Task<T> GetOrCreateAsync<T>(string key, Func<Task<T>> read)
+    public async Task<T> GetOrCreateAsync<T>(string key, Func<Task<T>> read) =>
+        await cache.GetOrCreateAsync(EntryOf(key), async _ => await read());
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var before = VersionOf(key);
-        var value = await cache.GetOrCreateAsync(key, async _ => await read());
-
-        // An invalidation during the read has found nothing to remove.
-        if (VersionOf(key) != before)
-            await cache.RemoveAsync(key);
-        return value;
-    }
-
-    // A BackgroundService would begin to listen a moment later, perhaps after the first request.
-    public Task StartAsync(CancellationToken cancellationToken)
-    {
-        _ = ListenAsync();
-        return Task.CompletedTask;
-    }
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;       // the loop ends with the actor system
-
-    private ref long InvalidationsOf(string key) => ref _invalidations[(uint)key.GetHashCode() % _invalidations.Length];
-
-    private long VersionOf(string key) => Interlocked.Read(ref InvalidationsOf(key)) + Interlocked.Read(ref _gaps);
-
-    private async Task ListenAsync()
-    {
-        await foreach (var item in topic.ListenAsync())
+        await foreach (var item in _heard.WithCancellation(stoppingToken))
         {
             if (item.IsGap)
             {
                 Interlocked.Increment(ref _gaps);
-                await cache.RemoveByTagAsync("*");
+                continue;
             }
-            else
-            {
-                Interlocked.Increment(ref InvalidationsOf(item.Message.Key));
-                await cache.RemoveAsync(item.Message.Key);
-            }
+
+            var outdated = EntryOf(item.Message.Key);
+            Interlocked.Increment(ref InvalidationsOf(item.Message.Key));
+            await cache.RemoveAsync(outdated, stoppingToken);
         }
     }
+
+    private ref long InvalidationsOf(string key) => ref _invalidations[(uint)key.GetHashCode() % _invalidations.Length];
+
+    private string EntryOf(string key) => $"{Interlocked.Read(ref InvalidationsOf(key)) + Interlocked.Read(ref _gaps)}:{key}";
 }

@@ -123,6 +123,26 @@ public sealed class TopicTests : FrontEndTest
         Task<string> ReadAsync(string key, string stored) => cache.GetOrCreateAsync(key, () => Task.FromResult(stored));
     }
 
+    [Fact]
+    public async Task A_read_of_the_sample_after_an_invalidation_does_not_join_an_earlier_read()
+    {
+        var node = await Cluster.StartProgramAsync(isNode: true, PriceShop.AddServices);
+        var cache = node.Get<CoherentCache>();
+        var topic = node.Get<Topic<Invalidated>>();
+        var slowValue = new TaskCompletionSource<string>();
+        var earlier = cache.GetOrCreateAsync("slow", () => slowValue.Task);
+        await cache.GetOrCreateAsync("probe", () => Task.FromResult("old"));
+        await topic.PublishAsync(new Invalidated("slow"));
+        await topic.PublishAsync(new Invalidated("probe"));
+        await Eventually.TrueAsync(
+            "the cache has heard both", async () => await cache.GetOrCreateAsync("probe", () => Task.FromResult("new")) == "new");
+
+        var later = cache.GetOrCreateAsync("slow", () => Task.FromResult("new"));
+        slowValue.SetResult("old");
+
+        Assert.Equal(["old", "new"], await Task.WhenAll(earlier, later));
+    }
+
     /// <summary>Returns when the listener has heard a probe, and keeps all else that follows.</summary>
     private static async Task<ConcurrentQueue<string>> ListenAsync(DiaryApp app)
     {

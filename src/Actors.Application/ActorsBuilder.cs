@@ -140,7 +140,7 @@ public sealed class ActorsBuilder
     public ActorsBuilder AddTopic<TMessage>(string name, BroadcastSpec? spec = null) where TMessage : class
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        var topic = new TopicFeature(name, typeof(TMessage));
+        var topic = new TopicFeature(name, typeof(TMessage), Topics.Values);
         if (Topics.Values.Any(other => other.Messages == typeof(TMessage)) || !Topics.TryAdd(name, topic))
             throw new ConfigurationException($"the topic '{name}' appears twice: give each topic its own type and its own name");
         Services.Add(ServiceDescriptor.Singleton(new Topic<TMessage>(topic, Codec)));

@@ -12,6 +12,7 @@ namespace Actors;
 internal sealed class ClientTopic : ITopicEnd
 {
     private const int MaxMessageBytes = 64 << 10;
+    private const int MaxBufferBytes = 64 << 20;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
@@ -25,12 +26,12 @@ internal sealed class ClientTopic : ITopicEnd
     private long _cursor = TopicPage.Present;
     private long? _aheadSince;
 
-    public ClientTopic(GatewayRouter router, string name, TimeSpan timeout, Jobs jobs)
+    public ClientTopic(GatewayRouter router, string name, long bufferBytes, TimeSpan timeout, Jobs jobs)
     {
         _router = router;
         _target = new GatewayTarget(name, IsTopic: true);
         _timeout = timeout;
-        _buffer = new TopicBuffer(jobs.Stopping);
+        _buffer = new TopicBuffer(Math.Min(bufferBytes, MaxBufferBytes), jobs.Stopping);
         jobs.Repeat($"fetch the messages of {name}", Pause, FollowAsync);
     }
 

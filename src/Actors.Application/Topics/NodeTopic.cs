@@ -17,11 +17,11 @@ internal sealed class NodeTopic : ITopicEnd
     private readonly IBroadcastGroup _group;
     private readonly TimeSpan _timeout;
 
-    public NodeTopic(IBroadcastGroup group, TimeSpan timeout, Jobs jobs)
+    public NodeTopic(IBroadcastGroup group, long bufferBytes, TimeSpan timeout, Jobs jobs)
     {
         _group = group;
         _timeout = timeout;
-        _buffer = new TopicBuffer(jobs.Stopping);
+        _buffer = new TopicBuffer(bufferBytes, jobs.Stopping);
         _caughtUpAt = FindEndAsync();
         jobs.Start($"keep the messages of {group.Settings.Id}", KeepAsync);
     }

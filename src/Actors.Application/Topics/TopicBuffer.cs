@@ -30,12 +30,11 @@ internal sealed record TopicPage(long Cursor, IReadOnlyList<ReadOnlyMemory<byte>
 }
 
 /// <summary>The latest messages of a topic, by consecutive cursors. It knows no readers, so a slow one delays nobody.</summary>
+/// <param name="maxBytes">The bound on the payloads.</param>
 /// <param name="end">Ends all listeners.</param>
-internal sealed class TopicBuffer(CancellationToken end)
+internal sealed class TopicBuffer(long maxBytes, CancellationToken end)
 {
     public const int MaxMessages = 10_000;
-
-    private const int MaxBytes = 64 << 20;
 
     /// <summary>A page with one more message still fits a frame.</summary>
     private const int PageBytes = 48 << 10;
@@ -53,7 +52,7 @@ internal sealed class TopicBuffer(CancellationToken end)
         lock (_lock)
         {
             var kept = cursor == _last + 1 ? MaxMessages - 1 : 0;
-            while (_payloads.Count > kept || _bytes > MaxBytes)
+            while (_payloads.Count > kept || _bytes + payload.Length > maxBytes)
                 _bytes -= _payloads.PopFront().Length;
             _payloads.PushBack(payload);
             _bytes += payload.Length;

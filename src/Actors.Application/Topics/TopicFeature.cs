@@ -27,7 +27,8 @@ internal interface ITopicEnd
 }
 
 /// <summary>Starts a topic: as a member of its broadcast group on a node, and through gateways on a client.</summary>
-internal sealed class TopicFeature(string name, Type messages) : NodeFeature
+/// <param name="all">The topics of the process. They share its memory.</param>
+internal sealed class TopicFeature(string name, Type messages, IReadOnlyCollection<TopicFeature> all) : NodeFeature
 {
     private readonly TaskCompletionSource<ITopicEnd> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ILoggingAdapter? _log;
@@ -54,15 +55,19 @@ internal sealed class TopicFeature(string name, Type messages) : NodeFeature
         if (!isDeclared && messages != typeof(string))
             throw new ConfigurationException($"the topic '{name}': {StoredOnlyJson.Unnamed(messages)}");
         _log = Logging.GetLogger(system, typeof(TopicFeature));
-        var jobs = IHostedNode.Of(system).Node.Jobs;
+        var node = IHostedNode.Of(system).Node;
         var timeout = RegionClient.TimeoutOf(system);
         if (NodePlan.Of(system).Kind is NodeKind.Client)
         {
-            _started.SetResult(new ClientTopic(GatewayRouter.Of(system), name, timeout, jobs));
+            var bufferBytes = node.Memory!.DeliveriesOf(all.Count);
+            _started.SetResult(new ClientTopic(GatewayRouter.Of(system), name, bufferBytes, timeout, node.Jobs));
             return;
         }
 
-        OnNode = new NodeTopic(ReplicationExtension.Of(system).Broadcast.Group(name), timeout, jobs);
+        // The buffer holds the same bytes as the member does, and no copies.
+        var broadcast = (BroadcastHandle)ReplicationExtension.Of(system).Broadcast;
+        var group = broadcast.Group(name);
+        OnNode = new NodeTopic(group, broadcast.BufferBytesOf(group.Settings.Id), timeout, node.Jobs);
         _started.SetResult(OnNode);
     }
 }

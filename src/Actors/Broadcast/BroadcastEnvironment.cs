@@ -38,6 +38,9 @@ public sealed record BroadcastEnvironment
     /// <summary>The present nodes of the cluster, for <see cref="BroadcastSettings.IsOpen"/>. It must be cheap and thread-safe.</summary>
     internal Func<IReadOnlyList<NodeId>>? ClusterNodes { get; init; }
 
+    /// <summary>Each group's part of the node's memory. See <see cref="Storage.MemoryBudget.DeliveriesOf"/>.</summary>
+    internal long GroupBytes { get; init; } = long.MaxValue;
+
     /// <summary>Participants write here why they cannot deliver, so that a health check need not wait for them. Null: they can.</summary>
     internal ConcurrentDictionary<GroupId, string?> Troubles { get; } = [];
 
@@ -46,6 +49,9 @@ public sealed record BroadcastEnvironment
 
     /// <summary>Cancelled when the actors have stopped. It ends all calls.</summary>
     internal CancellationToken Ended { get; init; }
+
+    /// <summary>The bound on each buffer between a member and its application: own messages, kept deliveries, and unread ones.</summary>
+    internal long BufferBytesOf(BroadcastSettings group) => Math.Min(group.MaxBufferedBytes, GroupBytes);
 
     internal DeliveryCounter CounterOf(GroupId group) => _counters.GetOrAdd(group, _ => new DeliveryCounter());
 }

@@ -52,6 +52,9 @@ internal sealed class BroadcastHandle : IBroadcast
     public string? TroubleOf(GroupId id) =>
         Group(id) is OutsideGroup outside ? outside.Trouble : _environment.Troubles.GetValueOrDefault(id);
 
+    /// <inheritdoc cref="BroadcastEnvironment.BufferBytesOf"/>
+    public long BufferBytesOf(GroupId id) => _environment.BufferBytesOf(Group(id).Settings);
+
     /// <summary>See <see cref="MoveMembers"/>. This node must have a participant of the group.</summary>
     public Task<string> MoveAsync(
         GroupId group, IReadOnlyList<NodeId> leaving, IReadOnlyList<NodeId> dead, IReadOnlyList<NodeId> candidates)
@@ -81,6 +84,7 @@ internal sealed class BroadcastHandle : IBroadcast
         private readonly TaskCreationOptions _continuations = environment.Continuations;
         private readonly CancellationToken _ended = environment.Ended;
         private readonly DeliveryCounter _counter = environment.CounterOf(settings.Id);
+        private readonly long _bufferBytes = environment.BufferBytesOf(settings);
 
         /// <summary>How many deliveries a slow reader may be behind.</summary>
         public int Buffered { get; init; } = Math.Max(10_000, settings.DeliveredKept);
@@ -156,6 +160,7 @@ internal sealed class BroadcastHandle : IBroadcast
                 SingleWriter = true,
                 AllowSynchronousContinuations = _continuations is TaskCreationOptions.None,
             });
+            var unreadBytes = 0L;
             using var atEnd = _ended.Register(() => channel.Writer.TryComplete());
             participant(new Listen(after?.Position ?? start.Take(), Take, End)
             {
@@ -166,7 +171,10 @@ internal sealed class BroadcastHandle : IBroadcast
             try
             {
                 await foreach (var delivered in channel.Reader.ReadAllAsync(cancellation).ConfigureAwait(false))
+                {
+                    Interlocked.Add(ref unreadBytes, -delivered.Payload.Length);
                     yield return delivered;
+                }
             }
             finally
             {
@@ -178,7 +186,8 @@ internal sealed class BroadcastHandle : IBroadcast
 
             bool Take(Delivered delivered)
             {
-                if (channel.Writer.TryWrite(delivered))
+                var fits = Interlocked.Add(ref unreadBytes, delivered.Payload.Length) <= _bufferBytes;
+                if (fits && channel.Writer.TryWrite(delivered))
                     return true;
                 End(delivered.Position - 1, delivered.Position);       // the reader is too slow, and has not got this message
                 return false;

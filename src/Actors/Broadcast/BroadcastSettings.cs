@@ -47,6 +47,10 @@ public sealed record BroadcastSettings
     public int Window { get; init; } = 4096;
 
     /// <summary>How many bytes a member keeps for members that may still lack them. Above it, the slowest member is cut off. At least 1 MiB. Default 64 MiB.</summary>
+    /// <remarks>
+    /// It also bounds the kept deliveries, those that one listener has not read, and own messages that are not delivered yet. For these
+    /// three, the limit is at most the group's equal part of a quarter of <c>actors.memory</c>.
+    /// </remarks>
     public long MaxBufferedBytes { get; init; } = 64 << 20;
 
     /// <summary>
@@ -74,6 +78,7 @@ public sealed record BroadcastSettings
     public TimeSpan MinRetransmit { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>How many delivered messages a member keeps for listeners that resume. At least 1. Default 10,000.</summary>
+    /// <remarks><see cref="MaxBufferedBytes"/> bounds their bytes.</remarks>
     public int DeliveredKept { get; init; } = 10_000;
 
     /// <summary>

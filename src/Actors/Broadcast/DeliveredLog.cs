@@ -4,11 +4,12 @@ namespace Actors.Broadcast;
 
 /// <summary>The messages that this incarnation has delivered and still keeps, and its listeners.</summary>
 /// <param name="run">See <see cref="BroadcastCursor.Run"/>.</param>
-internal sealed class DeliveredLog(int kept, ParticipantId member, long run, DeliveryCounter counter)
+internal sealed class DeliveredLog(int kept, long keptBytes, ParticipantId member, long run, DeliveryCounter counter)
 {
     private readonly Queue<Delivered> _log = new();
     private readonly List<Listen> _listeners = [];
     private readonly long _countedBefore = run == 0 ? 0 : counter.Value;       // by earlier incarnations
+    private long _bytes;
 
     /// <summary>The position of the latest message. 0 when there is none.</summary>
     public long Last { get; private set; }
@@ -24,8 +25,9 @@ internal sealed class DeliveredLog(int kept, ParticipantId member, long run, Del
         var delivered = new Delivered(++Last, id, payload) { Missed = missed, Run = run };
         counter.Value = _countedBefore + Last;
         _log.Enqueue(delivered);
-        if (_log.Count > kept)
-            _log.Dequeue();
+        _bytes += payload.Length;
+        while (_log.Count > kept || _bytes > keptBytes)
+            _bytes -= _log.Dequeue().Payload.Length;
         _listeners.RemoveAll(request => !request.Listener(delivered));
     }
 
@@ -37,6 +39,7 @@ internal sealed class DeliveredLog(int kept, ParticipantId member, long run, Del
     public void GoOnAfter(long position)
     {
         _log.Clear();
+        _bytes = 0;
         Last = position;
     }
 

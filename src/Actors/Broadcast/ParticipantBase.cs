@@ -8,9 +8,11 @@ namespace Actors.Broadcast;
 internal abstract class ParticipantBase : UntypedActor, IWithTimers
 {
     private readonly KeyValuePair<string, object?> _groupTag;
-    private readonly Dictionary<MessageId, Action<BroadcastResult, MessageId>> _pending = [];     // own messages that are not delivered here yet
+    private readonly Dictionary<MessageId, BroadcastRequest> _pending = [];     // own messages that are not delivered here yet
     private readonly Lives _lives;
     private readonly TimeSpan _startedAt;
+    private readonly long _bufferBytes;
+    private long _pendingBytes;
     private bool _flushQueued;
 
     protected ParticipantBase(BroadcastEnvironment environment, BroadcastSettings settings, Lives lives)
@@ -21,8 +23,9 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
         Random = new Random(environment.Seed);
         Log = Context.GetLogger();
         var run = settings.Spec.OrderedBy is Orderer.Log ? 0 : BroadcastCursor.RunOf(Id.Incarnation);
-        Deliveries = new DeliveredLog(settings.DeliveredKept, Id, run, environment.CounterOf(settings.Id));
-        Early = new EarlyBroadcasts(settings);
+        _bufferBytes = environment.BufferBytesOf(settings);
+        Deliveries = new DeliveredLog(settings.DeliveredKept, _bufferBytes, Id, run, environment.CounterOf(settings.Id));
+        Early = new EarlyBroadcasts(settings, _bufferBytes);
         _startedAt = Now;
         _groupTag = new KeyValuePair<string, object?>("group", settings.Id.Value);
         BroadcastMetrics.Begin(_groupTag);
@@ -140,15 +143,18 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
     /// <summary>This member, or all others, have delivered an own message: completes its request.</summary>
     protected void Settle(MessageId id)
     {
-        if (_pending.Remove(id, out var done))
-            done(BroadcastResult.Delivered, id);
+        if (!_pending.Remove(id, out var request))
+            return;
+        _pendingBytes -= request.Payload.Length;
+        request.Done(BroadcastResult.Delivered, id);
     }
 
     protected void GiveUpPending()
     {
-        foreach (var (id, done) in _pending)
-            done(BroadcastResult.Unknown, id);
+        foreach (var (id, request) in _pending)
+            request.Done(BroadcastResult.Unknown, id);
         _pending.Clear();
+        _pendingBytes = 0;
     }
 
     /// <summary>Tells listeners that messages are missing here. <paramref name="at"/>: the position of this marker. Null for the next position.</summary>
@@ -217,14 +223,16 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
             return;
         }
 
-        if (Pending >= Settings.Window || Broadcast(m.Payload) is not { } id)
+        var isFull = Pending >= Settings.Window || _pendingBytes + m.Payload.Length > _bufferBytes;
+        if (isFull || Broadcast(m.Payload) is not { } id)
         {
             Refuse("overloaded", Id);
             m.Done(BroadcastResult.Overloaded, default);
             return;
         }
 
-        _pending.Add(id, m.Done);
+        _pending.Add(id, m);
+        _pendingBytes += m.Payload.Length;
     }
 
     private void OnFlushNow()

@@ -55,6 +55,9 @@ internal abstract class ClusterNode : ILocalGroups
     /// <summary>Null before <see cref="DiskNode.StartBroadcast"/>.</summary>
     public virtual IBroadcast? Broadcast => null;
 
+    /// <summary>Null where nothing bounds the memory, as in a simulation.</summary>
+    public abstract MemoryBudget? Memory { get; }
+
     /// <summary>One for each keyspace of <see cref="AddKeyspace"/>.</summary>
     public IReadOnlyList<ShardBalancer> Balancers => _balancers;
 
@@ -129,8 +132,6 @@ internal abstract class ClusterNode : ILocalGroups
             rest?.Invoke();
             return Task.CompletedTask;
         });
-
-    protected abstract MemoryBudget? Memory { get; }
 
     /// <summary>Passes a message to the actors of this node's groups.</summary>
     protected abstract void Deliver(object message);

@@ -53,7 +53,7 @@ internal sealed class DiskNode : ClusterNode, IGroupHost
     /// <summary>The actor that supervises the broadcast participants.</summary>
     public IActorRef Participants => _broadcast?.Participants ?? ActorRefs.Nobody;
 
-    protected override MemoryBudget? Memory { get; }
+    public override MemoryBudget? Memory { get; }
 
     public override GroupHandle Connect(GroupId group) => Replication.Find(group);
 

@@ -24,7 +24,7 @@ internal sealed class DisklessNode : ClusterNode
 
     public override RootCopy Metadata => Clients.Metadata ?? RootCopy.Empty;
 
-    protected override MemoryBudget Memory => _parts.ClientMemory;
+    public override MemoryBudget Memory => _parts.ClientMemory;
 
     public override GroupHandle Connect(GroupId group) => ClientOf(group);
 

@@ -29,6 +29,7 @@ internal sealed class NodeBroadcast
                 new ReplicatedOrderer(ReplicatedOrderer.NameFor(group.Id), replicas, group.DeliveredKept, group.MaxBufferedBytes),
             Views = new ReplicatedRegister(replicas, ReplicatedRegister.Views),
             ClusterNodes = nodes,
+            GroupBytes = parts.Disk?.Memory?.DeliveriesOf(groups.Count(group => group.Includes(parts.Node))) ?? long.MaxValue,
             Continuations = parts.Continuations,
             Ended = parts.Ended,
         };

@@ -11,6 +11,8 @@ internal sealed record MemoryBudget(long Bytes)
     /// <summary>The default where no container limits the process. Other programs share such a machine.</summary>
     private const long MostWithoutLimit = 1L << 30;
 
+    private const long LeastDeliveries = 1 << 20;
+
     /// <summary>The memory that .NET allows this process: that of the machine, or three quarters of the limit of a container.</summary>
     public static long Available { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
@@ -32,6 +34,10 @@ internal sealed record MemoryBudget(long Bytes)
 
     public static MemoryBudget For(long available, bool isLimited) =>
         new(Math.Clamp(available / 4, Least, isLimited ? long.MaxValue : MostWithoutLimit));
+
+    /// <summary>The messages that each of <paramref name="groups"/> broadcast groups or topics keeps for its listeners.</summary>
+    /// <remarks>It comes on top of the other parts.</remarks>
+    public long DeliveriesOf(int groups) => Math.Max(LeastDeliveries, Bytes / 4 / Math.Max(1, groups));
 
     /// <summary>The equal part of each of <paramref name="groups"/> replicas.</summary>
     public GroupMemory ShareOf(int groups)

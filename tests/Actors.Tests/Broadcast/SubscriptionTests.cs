@@ -29,7 +29,7 @@ public sealed class SubscriptionTests
     [Fact]
     public void The_messages_that_a_log_has_forgotten_are_reported_once()
     {
-        var log = new DeliveredLog(kept: 10, member: default, run: 0, new DeliveryCounter());
+        var log = new DeliveredLog(kept: 10, keptBytes: 1 << 20, member: default, run: 0, new DeliveryCounter());
         log.GoOnAfter(49);
         log.Add(id: default, payload: default, missed: 50);
         List<long> gaps = [];

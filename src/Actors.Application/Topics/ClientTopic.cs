@@ -31,7 +31,7 @@ internal sealed class ClientTopic : ITopicEnd
         _router = router;
         _target = new GatewayTarget(name, IsTopic: true);
         _timeout = timeout;
-        _buffer = new TopicBuffer(Math.Min(bufferBytes, MaxBufferBytes), jobs.Stopping);
+        _buffer = new TopicBuffer(Math.Min(bufferBytes, MaxBufferBytes), ListenerScheduler.OnThreadPool(), jobs.Stopping);
         jobs.Repeat($"fetch the messages of {name}", Pause, FollowAsync);
     }
 

@@ -21,7 +21,7 @@ internal sealed class NodeTopic : ITopicEnd
     {
         _group = group;
         _timeout = timeout;
-        _buffer = new TopicBuffer(bufferBytes, jobs.Stopping);
+        _buffer = new TopicBuffer(bufferBytes, ListenerScheduler.OnThreadPool(), jobs.Stopping);
         _caughtUpAt = FindEndAsync();
         jobs.Start($"keep the messages of {group.Settings.Id}", KeepAsync);
     }

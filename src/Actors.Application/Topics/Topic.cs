@@ -53,6 +53,7 @@ public sealed class Topic<TMessage> where TMessage : class
             yield return new TopicItem<TMessage>(payload.IsEmpty ? null : Decode(payload));
     }
 
+    // Each listener gets its own object, because it may change it.
     private TMessage? Decode(ReadOnlyMemory<byte> payload)
     {
         try

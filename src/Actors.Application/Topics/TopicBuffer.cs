@@ -29,18 +29,22 @@ internal sealed record TopicPage(long Cursor, IReadOnlyList<ReadOnlyMemory<byte>
     }
 }
 
-/// <summary>The latest messages of a topic, by consecutive cursors. It knows no readers, so a slow one delays nobody.</summary>
+/// <summary>The latest messages of a topic, by consecutive cursors. It waits for no reader, so a slow one delays nobody.</summary>
 /// <param name="maxBytes">The bound on the payloads.</param>
 /// <param name="end">Ends all listeners.</param>
-internal sealed class TopicBuffer(long maxBytes, CancellationToken end)
+internal sealed class TopicBuffer(long maxBytes, ListenerScheduler scheduler, CancellationToken end)
 {
     public const int MaxMessages = 10_000;
 
     /// <summary>A page with one more message still fits a frame.</summary>
     private const int PageBytes = 48 << 10;
 
+    /// <summary>A listener reads so much, and then lets other work run. A stalled one holds only this and one more message.</summary>
+    private const int TurnBytes = 4 << 10;
+
     private readonly Lock _lock = new();
     private readonly Deque<ReadOnlyMemory<byte>> _payloads = new();
+    private readonly HashSet<TaskCompletionSource> _idleListeners = [];
     private TaskCompletionSource? _next;
     private long _last;
     private long _bytes;
@@ -59,6 +63,9 @@ internal sealed class TopicBuffer(long maxBytes, CancellationToken end)
             _last = cursor;
             _next?.SetResult();
             _next = null;
+            foreach (var turn in _idleListeners)
+                scheduler.Add(turn);
+            _idleListeners.Clear();
         }
     }
 
@@ -66,10 +73,7 @@ internal sealed class TopicBuffer(long maxBytes, CancellationToken end)
     public Task NewsAsync(long after)
     {
         lock (_lock)
-        {
-            var hasNews = after < _last || IsOfOtherRun(after);
-            return hasNews ? Task.CompletedTask : (_next ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
-        }
+            return HasNews(after) ? Task.CompletedTask : (_next ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
     }
 
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, [EnumeratorCancellation] CancellationToken cancellation)
@@ -77,16 +81,18 @@ internal sealed class TopicBuffer(long maxBytes, CancellationToken end)
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, end);
         for (var cursor = after; !end.IsCancellationRequested;)
         {
-            await NewsAsync(cursor).WaitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var turn = NextTurn(cursor);
+            using (either.Token.UnsafeRegister(_ => Wake(turn), state: null))
+                await turn.Task.ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
-            var page = Read(cursor);
+            var page = Read(cursor, TurnBytes);
             cursor = page.Payloads.Count > 0 ? page.Cursor : cursor;
             foreach (var payload in page.Payloads)
                 yield return payload;
         }
     }
 
-    public TopicPage Read(long after)
+    public TopicPage Read(long after, int pageBytes = PageBytes)
     {
         lock (_lock)
         {
@@ -97,7 +103,7 @@ internal sealed class TopicBuffer(long maxBytes, CancellationToken end)
             var isComplete = after >= before || (after == 0 && BroadcastCursor.Of(before).Position == 0);
             List<ReadOnlyMemory<byte>> page = isComplete ? [] : [default];
             var cursor = Math.Clamp(after, before, _last);
-            for (var bytes = 0; cursor < _last && bytes < PageBytes; cursor++)
+            for (var bytes = 0; cursor < _last && bytes < pageBytes; cursor++)
             {
                 page.Add(_payloads[(int)(cursor - before)]);
                 bytes += sizeof(int) + page[^1].Length;
@@ -106,6 +112,31 @@ internal sealed class TopicBuffer(long maxBytes, CancellationToken end)
             return new TopicPage(cursor, page);
         }
     }
+
+    private TaskCompletionSource NextTurn(long after)
+    {
+        var turn = new TaskCompletionSource();
+        lock (_lock)
+        {
+            if (HasNews(after))
+                scheduler.Add(turn);
+            else
+                _idleListeners.Add(turn);
+        }
+
+        return turn;
+    }
+
+    private void Wake(TaskCompletionSource turn)
+    {
+        lock (_lock)
+        {
+            if (_idleListeners.Remove(turn))
+                scheduler.Add(turn);
+        }
+    }
+
+    private bool HasNews(long after) => after < _last || IsOfOtherRun(after);
 
     // Without a log, each run of each node has its own cursors. The start is the same in all.
     private bool IsOfOtherRun(long cursor) => cursor > 0 && BroadcastCursor.Of(cursor).Run != BroadcastCursor.Of(_last).Run;

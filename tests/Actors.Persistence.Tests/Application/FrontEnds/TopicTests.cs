@@ -56,7 +56,7 @@ public sealed class TopicTests : FrontEndTest
     [Fact]
     public async Task A_slow_listener_gets_a_gap_and_delays_no_other()
     {
-        var buffer = new TopicBuffer(maxBytes: 1 << 20, CancellationToken.None);
+        var buffer = new TopicBuffer(maxBytes: 1 << 20, ListenerScheduler.OnThreadPool(), CancellationToken.None);
         await using var slow = buffer.ListenAsync(after: 0, default).GetAsyncEnumerator();
         await using var quick = buffer.ListenAsync(after: 0, default).GetAsyncEnumerator();
 

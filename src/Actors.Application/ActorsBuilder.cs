@@ -143,7 +143,7 @@ public sealed class ActorsBuilder
         var topic = new TopicFeature(name, typeof(TMessage), Topics.Values);
         if (Topics.Values.Any(other => other.Messages == typeof(TMessage)) || !Topics.TryAdd(name, topic))
             throw new ConfigurationException($"the topic '{name}' appears twice: give each topic its own type and its own name");
-        Services.Add(ServiceDescriptor.Singleton(new Topic<TMessage>(topic, Codec)));
+        Services.Add(ServiceDescriptor.Singleton(all => new Topic<TMessage>(topic, Codec, all.GetRequiredService<WebServerStop>())));
         var chosen = spec ?? new BroadcastSpec(Reliability.UniformReliable, Ordering.Total);
         NodeSteps.Add((node, _) => node.AddBroadcastDefaults(name, group => group with { AllNodes = true, Spec = chosen }));
         return typeof(TMessage).Assembly == typeof(string).Assembly ? this : AddNamedTypes(typeof(TMessage).Assembly);

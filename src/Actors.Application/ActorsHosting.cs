@@ -87,6 +87,8 @@ public static class ActorsHosting
         services.AddHostedService(provider => new EntityRequests(services, provider));
         if (DesignTimeTools.Current is { } tool)
             services.TryAddSingleton(DesignTimeTools.NodeFor(tool));
+        if (declared.Topics.Count > 0)
+            WebServerStop.AddTo(services);
         if (declared.FailureStatuses)
             FailureStatuses.AddTo(services);
         if (declared.HealthPath is { } path)

@@ -46,8 +46,8 @@ internal sealed class ClientTopic : ITopicEnd
         return new GatewayRef(_router, _target).OperateAsync(frame, _timeout, cancellation);
     }
 
-    public IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, CancellationToken cancellation) =>
-        _buffer.ListenAsync(after == ITopicEnd.Unknown ? 0 : after, cancellation);
+    public IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, CancellationToken stop) =>
+        _buffer.ListenAsync(after == ITopicEnd.Unknown ? 0 : after, stop);
 
     private async Task FollowAsync(CancellationToken stop)
     {

@@ -41,12 +41,15 @@ internal sealed class NodeTopic : ITopicEnd
     }
 
     // A starting member cannot tell old messages from those that came while it caught up.
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, [EnumeratorCancellation] CancellationToken stop)
     {
-        var caughtUpAt = await _caughtUpAt.WaitAsync(cancellation).ConfigureAwait(false);
+        await ((Task)_caughtUpAt).WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (stop.IsCancellationRequested)
+            yield break;
+        var caughtUpAt = await _caughtUpAt.ConfigureAwait(false);
         if (after == ITopicEnd.Unknown && caughtUpAt > 0)
             yield return default;
-        await foreach (var payload in _buffer.ListenAsync(Math.Max(after, caughtUpAt), cancellation).ConfigureAwait(false))
+        await foreach (var payload in _buffer.ListenAsync(Math.Max(after, caughtUpAt), stop).ConfigureAwait(false))
             yield return payload;
     }
 

@@ -22,11 +22,13 @@ public sealed class Topic<TMessage> where TMessage : class
 {
     private readonly TopicFeature _topic;
     private readonly NamedCodec _codec;
+    private readonly WebServerStop _webServerStop;
 
-    internal Topic(TopicFeature topic, NamedCodec codec)
+    internal Topic(TopicFeature topic, NamedCodec codec, WebServerStop webServerStop)
     {
         _topic = topic;
         _codec = codec;
+        _webServerStop = webServerStop;
     }
 
     /// <summary>Sends a message to all listeners, also to those of this process.</summary>
@@ -40,17 +42,22 @@ public sealed class Topic<TMessage> where TMessage : class
         await end.PublishAsync(_codec.Encode(message), cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The messages from this call on. It ends only with the cancellation or with the actor system.</summary>
-    /// <remarks>The stream holds no messages until its loop begins. A second loop over it hears those from its own start on.</remarks>
+    /// <summary>The messages from this call on. It ends with the cancellation or with the actor system.</summary>
+    /// <remarks>
+    /// The stream holds no messages until its loop begins. A second loop over it hears those from its own start on. A loop in a web request
+    /// ends a second after the host has begun to stop.
+    /// </remarks>
     public IAsyncEnumerable<TopicItem<TMessage>> ListenAsync(CancellationToken cancellation = default) =>
         ReadAsync(new LoopStart(() => _topic.Present), cancellation);
 
     private async IAsyncEnumerable<TopicItem<TMessage>> ReadAsync(LoopStart start, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var after = start.Take();
-        var end = await _topic.Started.WaitAsync(cancellation).ConfigureAwait(false);
-        await foreach (var payload in end.ListenAsync(after, cancellation).ConfigureAwait(false))
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var atHostStop = _webServerStop.Register(stop);
+        await foreach (var payload in _topic.ListenAsync(after, stop.Token).ConfigureAwait(false))
             yield return new TopicItem<TMessage>(payload.IsEmpty ? null : Decode(payload));
+        cancellation.ThrowIfCancellationRequested();
     }
 
     // Each listener gets its own object, because it may change it.

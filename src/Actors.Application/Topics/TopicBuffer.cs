@@ -76,15 +76,16 @@ internal sealed class TopicBuffer(long maxBytes, ListenerScheduler scheduler, Ca
             return HasNews(after) ? Task.CompletedTask : (_next ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
     }
 
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, [EnumeratorCancellation] CancellationToken stop)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, end);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, end);
         for (var cursor = after; !end.IsCancellationRequested;)
         {
             var turn = NextTurn(cursor);
             using (either.Token.UnsafeRegister(_ => Wake(turn), state: null))
                 await turn.Task.ConfigureAwait(false);
-            cancellation.ThrowIfCancellationRequested();
+            if (stop.IsCancellationRequested)
+                yield break;
             var page = Read(cursor, TurnBytes);
             cursor = page.Payloads.Count > 0 ? page.Cursor : cursor;
             foreach (var payload in page.Payloads)

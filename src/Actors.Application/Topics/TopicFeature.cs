@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Actors.Broadcast;
 using Actors.Gateways;
 using Actors.Hosting;
@@ -22,8 +23,8 @@ internal interface ITopicEnd
     /// <exception cref="OperationFailedException">It was not sent, or with the outcome Unknown, perhaps.</exception>
     Task PublishAsync(ReadOnlyMemory<byte> payload, CancellationToken cancellation);
 
-    /// <summary>An empty payload is a gap.</summary>
-    IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, CancellationToken cancellation);
+    /// <summary>An empty payload is a gap. The stream ends without an exception.</summary>
+    IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, CancellationToken stop);
 }
 
 /// <summary>Starts a topic: as a member of its broadcast group on a node, and through gateways on a client.</summary>
@@ -44,6 +45,17 @@ internal sealed class TopicFeature(string name, Type messages, IReadOnlyCollecti
 
     /// <summary>Null on a client, and before the start.</summary>
     public NodeTopic? OnNode { get; private set; }
+
+    /// <inheritdoc cref="ITopicEnd.ListenAsync"/>
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, [EnumeratorCancellation] CancellationToken stop)
+    {
+        await ((Task)Started).WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (stop.IsCancellationRequested)
+            yield break;
+        var end = await Started.ConfigureAwait(false);
+        await foreach (var payload in end.ListenAsync(after, stop).ConfigureAwait(false))
+            yield return payload;
+    }
 
     /// <summary>Only the first call writes a line.</summary>
     public void WarnOfUnreadable(Exception cause) =>

@@ -47,9 +47,7 @@ public sealed class TopicBurstTests
     [Fact, Gate]
     public async Task A_listener_that_changes_its_message_and_blocks_its_thread_disturbs_no_other()
     {
-        await using var app = new DiaryApp("Production", [], builder =>
-            builder.AddActors("diary", all => all.AddTopic<BasketFilled>("baskets")).Services.AddTestNode());
-        await app.StartAsync();
+        await using var app = await StartAsync();
         var topic = app.Get<Topic<BasketFilled>>();
         var hasChanged = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var release = new ManualResetEventSlim();
@@ -70,15 +68,27 @@ public sealed class TopicBurstTests
         await careless;
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_listener_of_a_quiet_topic_ends_with_its_cancellation()
     {
-        var buffer = new TopicBuffer(maxBytes: 1 << 20, ListenerScheduler.OnThreadPool(), CancellationToken.None);
+        await using var app = await StartAsync();
+        var topic = app.Get<Topic<BasketFilled>>();
         using var browser = new CancellationTokenSource();
-        var loop = buffer.ListenAsync(after: 0, browser.Token).CountAsync().AsTask();
+        await using var items = topic.ListenAsync(browser.Token).GetAsyncEnumerator();
+        await topic.PublishAsync(new BasketFilled([]));
+        Assert.True(await items.MoveNextAsync());
+        var loop = items.MoveNextAsync().AsTask();
 
         await browser.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => loop.WaitAsync(DiaryApp.Patience));
+    }
+
+    private static async Task<DiaryApp> StartAsync()
+    {
+        var app = new DiaryApp("Production", [], builder =>
+            builder.AddActors("diary", all => all.AddTopic<BasketFilled>("baskets")).Services.AddTestNode());
+        await app.StartAsync();
+        return app;
     }
 }

@@ -61,6 +61,7 @@ public static class ActorsHosting
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configuration);
+        RequireFirst(services, nameof(AddReplication));
         var declared = new ActorsBuilder(isNewApplication: false).AddNamedTypes(Assembly.GetCallingAssembly());
         return Add(services, configuration, declared, configure);
     }
@@ -70,17 +71,24 @@ public static class ActorsHosting
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        var call = declared.IsThinClient ? nameof(AddActorsClient) : nameof(AddActors);
+        RequireFirst(builder.Services, call);
         if (builder.Services.Any(service => service.ServiceType == typeof(AkkaConfigurationBuilder)))
-            throw new ConfigurationException("AddActors adds a second actor system: beside AddAkka, call AddReplication(configuration)");
+            throw new ConfigurationException($"{call} adds a second actor system: beside AddAkka, call AddReplication(configuration)");
         Add(builder.Services.AddAkka(name, _ => { }), builder.Configuration, declared, configure).AddHealthChecks();
         return builder;
+    }
+
+    private static void RequireFirst(IServiceCollection services, string call)
+    {
+        const string Calls = "AddActors, AddActorsClient or AddReplication";
+        if (services.Any(service => service.ServiceType == typeof(ActorsBuilder)))
+            throw new ConfigurationException($"{call} follows another call of {Calls}: keep one, and declare everything in it");
     }
 
     private static IServiceCollection Add(
         IServiceCollection services, IConfiguration configuration, ActorsBuilder declared, Action<ActorsBuilder>? configure)
     {
-        if (services.Any(service => service.ServiceType == typeof(ActorsBuilder)))
-            throw new ConfigurationException("the application is made a node twice: keep one call of AddActors or AddReplication");
         configure?.Invoke(declared);
         services.Add(declared.Services);
         AkkaCompletion.AddTo(services.AddSingleton(declared).AddSingleton(typeof(Entities<>)));

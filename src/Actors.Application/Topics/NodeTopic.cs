@@ -26,10 +26,17 @@ internal sealed class NodeTopic : ITopicEnd
         jobs.Start($"keep the messages of {group.Settings.Id}", KeepAsync);
     }
 
+    /// <summary>This process publishes and hears nothing before it opens.</summary>
+    public required ContractGate Gate { get; init; }
+
     public long Present => _caughtUpAt.IsCompletedSuccessfully ? Math.Max(_caughtUpAt.Result, _buffer.Last) : ITopicEnd.Unknown;
 
     public async Task PublishAsync(ReadOnlyMemory<byte> payload, CancellationToken cancellation)
     {
+        await Gate.Opened.WaitAsync(_timeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellation.ThrowIfCancellationRequested();
+        if (!Gate.IsOpen)
+            throw new OperationFailedException(Outcome.Unavailable, $"'{_group.Settings.Id}': {ContractGate.WhyClosed}");
         try
         {
             (await _group.BroadcastAsync(payload).WaitAsync(_timeout, cancellation).ConfigureAwait(false)).EnsureSuccess();
@@ -43,7 +50,7 @@ internal sealed class NodeTopic : ITopicEnd
     // A starting member cannot tell old messages from those that came while it caught up.
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, [EnumeratorCancellation] CancellationToken stop)
     {
-        await ((Task)_caughtUpAt).WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_caughtUpAt, Gate.Opened).WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (stop.IsCancellationRequested)
             yield break;
         var caughtUpAt = await _caughtUpAt.ConfigureAwait(false);

@@ -79,7 +79,10 @@ internal sealed class TopicFeature(string name, Type messages, IReadOnlyCollecti
         // The buffer holds the same bytes as the member does, and no copies.
         var broadcast = (BroadcastHandle)ReplicationExtension.Of(system).Broadcast;
         var group = broadcast.Group(name);
-        OnNode = new NodeTopic(group, broadcast.BufferBytesOf(group.Settings.Id), timeout, node.Jobs);
+        OnNode = new NodeTopic(group, broadcast.BufferBytesOf(group.Settings.Id), timeout, node.Jobs)
+        {
+            Gate = NodePlan.Of(system).ContractGate!,
+        };
         _started.SetResult(OnNode);
     }
 }

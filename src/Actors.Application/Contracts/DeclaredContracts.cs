@@ -38,7 +38,7 @@ internal sealed class DeclaredContracts(ActorsBuilder declared, ActorSystem syst
             return false;
         var replies = declared.Codec.Declared!.Types.SelectMany(request => RepliesOf(request.Type));
         var messages = entities.SelectMany(entity => entity.Messages).Concat(declared.Topics.Values.Select(topic => topic.Messages));
-        return !replies.Concat(messages).Any(type.IsAssignableTo);
+        return !replies.Concat(messages).Except([typeof(object)]).Any(type.IsAssignableTo);
     }
 
     private IEnumerable<Contract> OfMachines()

@@ -33,13 +33,14 @@ internal static class RefactoredProgram
         Refactoring.ChangedKind => RunNodeAsync<PaidAsText, Key>(arguments),
         Refactoring.InsertedEnumValue => RunNodeAsync<PaidWithFee, Key>(arguments),
         Refactoring.ChangedKey => RunNodeAsync<Paid, ReorderedKey>(arguments),
-        Refactoring.FrontEnd => RunAsync<Pay>(arguments, (builder, declare) => builder.AddActorsClient("shop", declare)),
-        Refactoring.RenamedFrontEnd => RunAsync<RenamedPay>(arguments, (builder, declare) => builder.AddActorsClient("shop", declare)),
+        Refactoring.FrontEnd => RunAsync<Pay<Way>>(arguments, (builder, declare) => builder.AddActorsClient("shop", declare)),
+        Refactoring.RenamedFrontEnd =>
+            RunAsync<RenamedPay<Way>>(arguments, (builder, declare) => builder.AddActorsClient("shop", declare)),
         _ => RunNodeAsync<Paid, Key>(arguments),
     };
 
     private static Task RunNodeAsync<TPaid, TKey>(string[] arguments) where TPaid : IAmount<TPaid> where TKey : notnull =>
-        RunAsync<Pay>(arguments, (builder, declare) => builder.AddActors("shop", shop => declare(
+        RunAsync<Pay<Way>>(arguments, (builder, declare) => builder.AddActors("shop", shop => declare(
             shop.AddEntity<Tab<TPaid>>("tabs").AddGroup<Prices<TKey>>("prices").ConfigureAkka(akka => akka.WithNamedTypes<TPaid>()))));
 
     private static Task RunAsync<TPay>(string[] arguments, Action<WebApplicationBuilder, Action<ActorsBuilder>> add)
@@ -52,16 +53,17 @@ internal static class RefactoredProgram
         return app.RunAsync();
     }
 
-    [JsonDerivedType(typeof(Pay), "tab-pay")]
-    private sealed record Pay(long Amount) : IRequest<long>, IAmount<Pay>
+    // A start demands a name for each request in the assembly, unless it is generic. But each release names only one of these.
+    [JsonDerivedType(typeof(Pay<Way>), "tab-pay")]
+    private sealed record Pay<T>(long Amount) : IRequest<long>, IAmount<Pay<T>>
     {
-        public static Pay Of(long cents) => new(cents);
+        public static Pay<T> Of(long cents) => new(cents);
     }
 
-    [JsonDerivedType(typeof(RenamedPay), "tab-pay")]
-    private sealed record RenamedPay([property: JsonPropertyName("Sum")] long Amount) : IRequest<long>, IAmount<RenamedPay>
+    [JsonDerivedType(typeof(RenamedPay<Way>), "tab-pay")]
+    private sealed record RenamedPay<T>([property: JsonPropertyName("Sum")] long Amount) : IRequest<long>, IAmount<RenamedPay<T>>
     {
-        public static RenamedPay Of(long cents) => new(cents);
+        public static RenamedPay<T> Of(long cents) => new(cents);
     }
 
     [JsonDerivedType(typeof(Paid), "tab-paid")]
@@ -102,11 +104,11 @@ internal static class RefactoredProgram
     private sealed record ReorderedKey(int Number, string Shop);
 
     [PersistenceId("tab-{id}")]
-    private sealed class Tab<TPaid> : Entity<Total>, IHandles<Pay, long> where TPaid : IAmount<TPaid>
+    private sealed class Tab<TPaid> : Entity<Total>, IHandles<Pay<Way>, long> where TPaid : IAmount<TPaid>
     {
         protected override Total Initial => new(0);
 
-        public long Handle(Pay request)
+        public long Handle(Pay<Way> request)
         {
             Record(TPaid.Of(request.Amount));
             return State.Cents;

@@ -47,7 +47,7 @@ public sealed class RefusedReleaseTests(ITestOutputHelper output) : IDisposable
             await StartAsync(Refactoring.None, 1);
         }
 
-        await RefuseAsync(Refactoring.RenamedFrontEnd, FrontEnd + 1, "RenamedPay lacks the stored Amount");
+        await RefuseAsync(Refactoring.RenamedFrontEnd, FrontEnd + 1, "RenamedPay<Way> lacks the stored Amount");
         Assert.Equal(contracts, (await _shop.RunAsync("contracts").SucceedsAsync()).Output);
 
         foreach (var release in (Refactoring[])[Refactoring.NewMember, Refactoring.None])

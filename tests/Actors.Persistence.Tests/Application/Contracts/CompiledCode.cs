@@ -20,7 +20,7 @@ internal static class CompiledCode
     private static readonly MetadataReference[] References =
     [
         .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(file => Path.GetFileName(file).Split('.') is ["System" or "Actors" or "Akka" or "Microsoft", not "Persistence", ..])
+            .Where(file => Path.GetFileName(file).Split('.') is ["System" or "Actors" or "Akka" or "Microsoft", ..])
             .Select(file => MetadataReference.CreateFromFile(file)),
     ];
 

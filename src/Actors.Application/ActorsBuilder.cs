@@ -204,7 +204,7 @@ public sealed class ActorsBuilder
     }
 
     /// <summary>Looks for types with a <see cref="NameAttribute"/> in a further assembly, such as that of a plugin.</summary>
-    /// <remarks>The calling assembly, those of entities and projections, and the assemblies that these refer to need no call.</remarks>
+    /// <remarks>The application, the caller, the assemblies of entities and projections, and all that they use need no call.</remarks>
     public ActorsBuilder AddNamedTypes(Assembly assembly)
     {
         ArgumentNullException.ThrowIfNull(assembly);

@@ -75,6 +75,9 @@ public static class ActorsHosting
         RequireFirst(builder.Services, call);
         if (builder.Services.Any(service => service.ServiceType == typeof(AkkaConfigurationBuilder)))
             throw new ConfigurationException($"{call} adds a second actor system: beside AddAkka, call AddReplication(configuration)");
+
+        // The caller may be a library that several applications share.
+        declared.Assemblies.AddIfPresent(builder.Environment.ApplicationName);
         Add(builder.Services.AddAkka(name, _ => { }), builder.Configuration, declared, configure).AddHealthChecks();
         return builder;
     }

@@ -36,6 +36,13 @@ internal sealed class NamedAssemblies
         }
     }
 
+    /// <summary>As <see cref="Add"/>. An application may have a name that is no assembly's.</summary>
+    public void AddIfPresent(string name)
+    {
+        if (!string.IsNullOrWhiteSpace(name) && TryLoad(new AssemblyName { Name = name }) is { } assembly)
+            Add(assembly);
+    }
+
     /// <param name="writesPlainValues">False leaves them to Akka's JSON serializer. The node reads both forms.</param>
     /// <exception cref="ConfigurationException">A name is empty or used twice, or JSON cannot keep a type.</exception>
     public Declarations Declare(AkkaConfigurationBuilder akka, NamedTypeOptions options, bool writesPlainValues)

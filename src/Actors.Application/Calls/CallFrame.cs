@@ -31,6 +31,9 @@ internal enum FrameKind
 
     /// <summary>Asks for the messages of a topic after the cursor in the sequence.</summary>
     Fetch = 11,
+
+    /// <summary>The client no longer waits for a call. A gateway of 0.4.0 answers with a failure, for which nobody waits.</summary>
+    Cancel = 12,
 }
 
 /// <summary>One message of the direct calls, in numbered fields.</summary>

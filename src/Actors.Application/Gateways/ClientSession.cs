@@ -1,10 +1,10 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using Actors.Calls;
 using Actors.Durable;
 using Actors.Hosting.Clients;
+using Actors.Hosting.Connections;
 using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
@@ -18,28 +18,33 @@ using Akka.Remote.Transport;
 namespace Actors.Gateways;
 
 /// <summary>The node's end of one client's connection. It bounds the client's calls, and reads only declared names from it.</summary>
-[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "It has no timer.")]
 internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature gateway, AssociationHandle connection) : IGatewayEnd
 {
-    public const int MaxCalls = 10_000;
-    public const int MaxBytes = 16 << 20;
-
     private const string Full = "this client has too many open calls at one node: send fewer at a time";
 
-    private readonly CancellationTokenSource _closed = new();
+    private readonly OpenRequests _open = new();
     private readonly CallPayloads _payloads = new(system);
     private readonly CallTable _table = CallTable.Of(system);
-    private int _calls;
-    private int _fetches;
-    private long _bytes;
+    private volatile bool _isClosed;
 
-    public bool IsClosed => _closed.IsCancellationRequested;
+    public bool IsClosed => _isClosed;
 
-    public bool HasRequests => Volatile.Read(ref _calls) > Volatile.Read(ref _fetches);
+    public bool HasRequests => _open.HasCalls;
 
-    public void Receive(ReadOnlyMemory<byte> frame) => _ = ServeAsync(CallFrame.Read(frame), frame.Length);
+    public void Receive(ReadOnlyMemory<byte> frame)
+    {
+        var request = CallFrame.Read(frame);
+        if (request.Kind is FrameKind.Cancel)
+            _open.Cancel(request.Call);
+        else
+            _ = ServeAsync(request, frame.Length);
+    }
 
-    public void OnClosed() => _ = _closed.CancelAsync();
+    public void OnClosed()
+    {
+        _isClosed = true;
+        _open.CancelAll();
+    }
 
     public void Send(GatewayOffer offer) => Write(new CallFrame { Kind = FrameKind.Offer, Payload = offer.Encode() });
 
@@ -50,12 +55,13 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
     private async Task ServeAsync(CallFrame request, int bytes)
     {
         var answer = new CallFrame { Kind = FrameKind.Reply, Call = request.Call };
-        var calls = Interlocked.Increment(ref _calls);
-        var isFull = Interlocked.Add(ref _bytes, bytes) > MaxBytes || calls > MaxCalls;
+        var open = _open.TryAdd(request, bytes);
         object? reply;
         try
         {
-            reply = isFull ? new CallRefusal(Full, IsOverload: true) : await RunAsync(request, answer).ConfigureAwait(false);
+            reply = open is null
+                ? new CallRefusal(Full, IsOverload: true)
+                : await RunAsync(request, answer, open.Stop.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
         {
@@ -67,43 +73,35 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
         }
         finally
         {
-            Interlocked.Decrement(ref _calls);
-            Interlocked.Add(ref _bytes, -bytes);
+            if (open is not null)
+                _open.Remove(open);
         }
 
         _payloads.WriteAnswer(answer, reply);
         Write(answer);
     }
 
-    private async Task<object?> RunAsync(CallFrame request, CallFrame answer)
+    private async Task<object?> RunAsync(CallFrame request, CallFrame answer, CancellationToken stop)
     {
         switch (request.Kind)
         {
             case FrameKind.Request or FrameKind.Tell:
-                return await CallAsync(request, answer).ConfigureAwait(false);
+                return await CallAsync(request, answer, stop).ConfigureAwait(false);
             case FrameKind.AwaitProjection when gateway.Declared.Durable.TryGetValue(request.Region, out var entity):
                 var id = entity.PersistenceIdOf(IdIn(request));
-                await system.WaitForProjectionAsync(request.Manifest, id, TimeoutOf(request), _closed.Token).ConfigureAwait(false);
+                await system.WaitForProjectionAsync(request.Manifest, id, TimeoutOf(request), stop).ConfigureAwait(false);
                 return null;
             case FrameKind.Publish:
-                await TopicOf(request).PublishAsync(request.Payload, _closed.Token).ConfigureAwait(false);
+                await TopicOf(request).PublishAsync(request.Payload, stop).ConfigureAwait(false);
                 return null;
             case FrameKind.Fetch:
-                return await FetchAsync(TopicOf(request), request.Sequence).ConfigureAwait(false);
+                return (await TopicOf(request).FetchAsync(request.Sequence).ConfigureAwait(false)).Encode();
             default:
                 throw Unknown(request);
         }
     }
 
-    private async Task<byte[]> FetchAsync(NodeTopic topic, long after)
-    {
-        Interlocked.Increment(ref _fetches);
-        var page = await topic.FetchAsync(after).ConfigureAwait(false);
-        Interlocked.Decrement(ref _fetches);
-        return page.Encode();
-    }
-
-    private async Task<object?> CallAsync(CallFrame request, CallFrame answer)
+    private async Task<object?> CallAsync(CallFrame request, CallFrame answer, CancellationToken stop)
     {
         var region = gateway.Regions.GetValueOrDefault(request.Region) ?? throw Unknown(request);
         var id = IdIn(request);
@@ -121,7 +119,7 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
             Repeats = false,
             TraceParent = request.TraceParent is "" ? null : request.TraceParent,
         };
-        var reply = (await call.RunAsync(TimeoutOf(request), _closed.Token).ConfigureAwait(false)).Value;
+        var reply = (await call.RunAsync(TimeoutOf(request), stop).ConfigureAwait(false)).Value;
         var shards = gateway.Declared.Shards[request.Region];
         var shard = EntityIds.ShardOf(request.Entity, shards).ToString(CultureInfo.InvariantCulture);
         if (ActorTree.ShardIn(region, shard) is not null)
@@ -150,8 +148,16 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
     // The client repeats its asks at another node then.
     private void Write(CallFrame frame)
     {
-        if (!connection.Write(GatewayPort.Wrap(frame.Encode().Written)) && !IsClosed)
-            connection.Disassociate("the client does not read its replies", NoLogger.Instance);
+        if (connection.Write(GatewayPort.Wrap(frame.Encode().Written)) || _isClosed)
+            return;
+        _isClosed = true;
+        if (connection is StreamAssociation { IsFull: true })
+        {
+            Logging.GetLogger(system, typeof(ClientSession)).Warning(
+                "the connection of a client is closed, because it reads its replies too slowly: let it ask for fewer bytes at a time");
+        }
+
+        connection.Disassociate("the client does not read its replies", NoLogger.Instance);
     }
 
     /// <summary>Its result is the first message that it gets, also a failure or a refusal.</summary>

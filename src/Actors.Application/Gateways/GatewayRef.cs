@@ -18,6 +18,8 @@ internal sealed class GatewayRef(GatewayRouter router, GatewayTarget target, Gat
 
     public bool Holds(long call) => router.Holds(call);
 
+    public void Forget(long call) => router.Forget(call);
+
     /// <summary>Sends a frame once.</summary>
     public Task<TReply> CallAsync<TReply>(CallFrame frame, TimeSpan timeout, CancellationToken cancellation) =>
         new OpenCall<TReply>(router.Table) { Recipient = this, Request = frame, Repeats = false }.RunAsync(timeout, cancellation);

@@ -47,6 +47,15 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
             return _attempts.GetValueOrDefault(call) is { Link: null };
     }
 
+    public void Forget(long call)
+    {
+        lock (_lock)
+        {
+            if (_attempts.TryGetValue(call, out var attempt))
+                End(attempt, AttemptOutcome.Abandoned);
+        }
+    }
+
     /// <param name="by">Null leaves the choice to the lane.</param>
     public void Send(GatewayTarget target, CallFrame frame, IOpenCall call, GatewayLink? by = null)
     {
@@ -62,10 +71,10 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
             if (earlier is not null)
             {
                 by = _pool.After(earlier.Link, target);
-                End(earlier);
+                End(earlier, AttemptOutcome.Repeated);
             }
 
-            var attempt = new Attempt(target, call, frame);
+            var attempt = new Attempt(target, call, frame) { Earlier = earlier is null ? [] : [.. earlier.Earlier.Union([earlier.Link!])] };
             _attempts[call.Number] = attempt;
             if (by is null)
                 Enter(attempt);
@@ -81,7 +90,7 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
             if (_attempts.TryGetValue(frame.Call, out var attempt) && attempt.Link == link)
             {
                 _pool.HomesOf(attempt.Target)?.Note(attempt.Frame.Entity, link, frame.ShardCount);
-                End(attempt);
+                End(attempt, frame.Kind is FrameKind.Reply ? AttemptOutcome.Answered : AttemptOutcome.Refused);
             }
         }
 
@@ -118,7 +127,7 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
             foreach (var attempt in _attempts.Values.ToList())
             {
                 if (HasEnded(attempt))
-                    End(attempt);
+                    End(attempt, AttemptOutcome.Abandoned);
                 else if (attempt is { Link: null, Lane.Open: 0 } && attempt.Call.Left < 2 * interval)
                     Answer(attempt, new CallRefusal(_pool.WhyNoGatewayFor(attempt.Target), IsOverload: true));
             }
@@ -160,7 +169,7 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
             if (isWanted)
                 Write(next, lane.Link!);
             else
-                End(next);
+                End(next, AttemptOutcome.Abandoned);
         }
 
         lane.IsReleasing = false;
@@ -178,6 +187,7 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
     private void Write(Attempt attempt, GatewayLink link)
     {
         attempt.Link = link;
+        attempt.Meter?.EndWait();
         attempt.Lane?.Open += 1;
         attempt.Frame.Timeout = (long)attempt.Call.Left.TotalMilliseconds;
         if (attempt.Frame.Serializer == EntitySerializer.Id && !link.Offer.Regions[attempt.Target.Name])
@@ -188,14 +198,18 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
 
     private void Answer(Attempt attempt, object message)
     {
-        End(attempt);
+        End(attempt, AttemptOutcome.Refused);
         attempt.Call.Tell(message, ActorRefs.NoSender);
     }
 
-    private void End(Attempt attempt)
+    private void End(Attempt attempt, AttemptOutcome outcome)
     {
         if (_attempts.GetValueOrDefault(attempt.Call.Number) == attempt)
+        {
             _attempts.Remove(attempt.Call.Number);
+            attempt.OnEnd(outcome);
+        }
+
         if (attempt.Lane is not { } lane)
             return;
         attempt.Lane = null;
@@ -217,6 +231,28 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
         public GatewayLink? Link { get; set; }
 
         public Lane? Lane { get; set; }
+
+        /// <summary>The gateways of the earlier attempts. Their late replies count, so they keep the call until it ends.</summary>
+        public required GatewayLink[] Earlier { get; init; }
+
+        /// <summary>Null for a fetch, which waits on purpose.</summary>
+        public AttemptMeter? Meter { get; } = frame.Kind is FrameKind.Fetch ? null : new AttemptMeter(target.Name);
+
+        /// <summary>Frees the places that the call still has at its gateways.</summary>
+        public void OnEnd(AttemptOutcome outcome)
+        {
+            if (Link is null)
+                Meter?.EndWait();
+            Meter?.End(outcome);
+            var holders = outcome switch
+            {
+                AttemptOutcome.Repeated => [],
+                AttemptOutcome.Abandoned when Link is not null => [.. Earlier.Union([Link])],
+                _ => Earlier,
+            };
+            foreach (var holder in holders)
+                holder.Write(new CallFrame { Kind = FrameKind.Cancel, Call = call.Number });
+        }
     }
 
     private sealed class Lane((GatewayTarget, string) key)

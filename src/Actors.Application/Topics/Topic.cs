@@ -56,7 +56,13 @@ public sealed class Topic<TMessage> where TMessage : class
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var atHostStop = _webServerStop.Register(stop);
         await foreach (var payload in _topic.ListenAsync(after, stop.Token).ConfigureAwait(false))
-            yield return new TopicItem<TMessage>(payload.IsEmpty ? null : Decode(payload));
+        {
+            var item = new TopicItem<TMessage>(payload.IsEmpty ? null : Decode(payload));
+            if (item.IsGap)
+                _topic.CountGap();
+            yield return item;
+        }
+
         cancellation.ThrowIfCancellationRequested();
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using Actors.Broadcast;
 using Actors.Gateways;
@@ -31,6 +32,9 @@ internal interface ITopicEnd
 /// <param name="all">The topics of the process. They share its memory.</param>
 internal sealed class TopicFeature(string name, Type messages, IReadOnlyCollection<TopicFeature> all) : NodeFeature
 {
+    private static readonly Counter<long> Gaps =
+        new Meter("Actors").CreateCounter<long>("actors.topic.gaps", description: "The gaps that the listeners of a topic have got");
+
     private readonly TaskCompletionSource<ITopicEnd> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ILoggingAdapter? _log;
 
@@ -56,6 +60,8 @@ internal sealed class TopicFeature(string name, Type messages, IReadOnlyCollecti
         await foreach (var payload in end.ListenAsync(after, stop).ConfigureAwait(false))
             yield return payload;
     }
+
+    public void CountGap() => Gaps.Add(1, new KeyValuePair<string, object?>("topic", name));
 
     /// <summary>Only the first call writes a line.</summary>
     public void WarnOfUnreadable(Exception cause) =>

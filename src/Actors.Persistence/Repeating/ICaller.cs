@@ -19,6 +19,9 @@ internal interface ICaller : IInternalActorRef, ITracedSender
 internal interface ICallBuffer
 {
     bool Holds(long call);
+
+    /// <summary>The caller has cancelled, and waits no longer.</summary>
+    void Forget(long call);
 }
 
 /// <summary>Tells a caller that its request was dropped before it has reached a handler of the entity.</summary>

@@ -163,8 +163,10 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
 
     private void Cancel(CancellationToken token)
     {
-        if (End())
-            _reply.TrySetCanceled(token);
+        if (!End())
+            return;
+        (Recipient as ICallBuffer)?.Forget(Number);
+        _reply.TrySetCanceled(token);
     }
 
     /// <summary>True for the first of the reply, a failure and the cancellation.</summary>

@@ -1,5 +1,8 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
 using Actors.Calls;
 using Actors.Gateways;
+using Actors.Persistence.Tests.Application.Contracts;
 using Actors.Persistence.Tests.Application.Durable;
 using Actors.Replication.Operations;
 using Akka.Actor;
@@ -175,14 +178,14 @@ public sealed class ThinClientTests : FrontEndTest
     }
 
     [Fact]
-    public async Task A_node_bounds_the_open_calls_of_each_client()
+    public async Task A_node_bounds_the_open_calls_of_each_client_and_a_cancellation_frees_their_places()
     {
         await Cluster.StartNodeAsync(Declare);
         var greedy = (await Cluster.StartThinClientAsync()).Get<Entities<ITally>>()["a"];
         var modest = (await Cluster.StartThinClientAsync()).Get<Entities<ITally>>()["a"];
         await greedy.Ask(new Where());
         using var stop = new CancellationTokenSource();
-        for (var call = 0; call < ClientSession.MaxCalls; call++)
+        for (var call = 0; call < OpenRequests.MaxCount; call++)
             _ = greedy.Ask(new Try("ignore"), stop.Token);
 
         var refusal = await Assert.ThrowsAsync<EntityFailedException>(() => greedy.Ask(new Where()));
@@ -190,6 +193,62 @@ public sealed class ThinClientTests : FrontEndTest
         Assert.True(refusal.NotApplied);
         Assert.Equal(7, await modest.Ask(new Counted(7)));
         await stop.CancelAsync();
+        Assert.Equal(8, await greedy.Ask(new Counted(8)));
+    }
+
+    [Fact]
+    public async Task A_client_that_a_shared_library_adds_finds_the_names_of_its_application()
+    {
+        await Cluster.StartNodeAsync(Declare);
+        var library = CompiledCode.Of("""
+            public static class Shared
+            {
+                public static void Add(Microsoft.AspNetCore.Builder.WebApplicationBuilder web) => web.AddActorsClient("diary");
+            }
+            """);
+
+        var client = await Cluster.StartProgramAsync(isNode: false, builder =>
+        {
+            builder.Environment.ApplicationName = typeof(Counted).Assembly.GetName().Name!;
+            library.GetType("Shared")!.GetMethod("Add")!.Invoke(obj: null, [builder]);
+        });
+
+        Assert.Equal(7, await client.Get<Entities<ITally>>()["a"].Ask(new Counted(7), DiaryApp.Patience));
+    }
+
+    [Fact]
+    public async Task A_client_measures_its_calls_their_waits_and_the_gaps_of_its_topics()
+    {
+        ConcurrentQueue<string> measured = [];
+        using var listener = new MeterListener
+        {
+            InstrumentPublished = (instrument, self) =>
+            {
+                if (instrument.Name.Split('.') is ["actors", "gateway" or "topic", ..])
+                    self.EnableMeasurementEvents(instrument);
+            },
+        };
+        listener.SetMeasurementEventCallback<double>((instrument, _, tags, _) => Note(instrument, tags));
+        listener.SetMeasurementEventCallback<long>((instrument, _, tags, _) => Note(instrument, tags));
+        listener.Start();
+        var node = await Cluster.StartNodeAsync(app => app.AddTopic<object>("measured"));
+        var client = await Cluster.StartThinClientAsync(app => app.AddTopic<Counted>("measured"));
+        await ServedAsync(client);
+        await using var items = client.Get<Topic<Counted>>().ListenAsync().GetAsyncEnumerator();
+
+        await node.Get<Topic<object>>().PublishAsync(new Where());
+        Assert.True(await items.MoveNextAsync() && items.Current.IsGap);
+        await client.Get<Topic<Counted>>().PublishAsync(new Counted(1));
+
+        Assert.Equal(
+            ["actors.topic.gaps measured", "actors.gateway.wait.duration measured", "actors.gateway.call.duration measured answered"],
+            measured);
+
+        void Note(Instrument instrument, ReadOnlySpan<KeyValuePair<string, object?>> tags)
+        {
+            if (tags is [{ Key: "topic" or "target", Value: "measured" }, ..])
+                measured.Enqueue($"{instrument.Name} {string.Join(' ', tags.ToArray().Select(tag => tag.Value))}");
+        }
     }
 
     [Fact]

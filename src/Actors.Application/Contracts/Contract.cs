@@ -18,6 +18,8 @@ internal sealed class Contract
         Site = site;
         IsKey = isKey;
         Root = shapes is null ? new SchemaPart(name, new Schema(Schema.Converter)) : new SchemaBuilder(shapes, isKey).PartOf(name, type);
+        if (Root.Schema.Type != site.Owner)
+            Root.Schema.Meant.AddRange(site.Marks);
         if (Encoding.UTF8.GetByteCount(SchemaText.Write(Root)) > MaxBytes)
             Root = Root with { Schema = new Schema(Schema.TooLarge) };
         Text = SchemaText.Write(Root);
@@ -40,17 +42,15 @@ internal sealed class Contract
     /// <summary>One line with all changes that would misread data of the kept contracts; null without any.</summary>
     /// <remarks>A contract that is kept itself has served, so it is not compared. That allows each rollback.</remarks>
     /// <param name="isReader">True for a thin client, whose release may be older than all kept ones.</param>
-    public static string? WhyMisread(IEnumerable<Contract> own, IEnumerable<KeptContract> kept, bool isReader = false)
+    public static string? WhyMisread(IReadOnlyList<Contract> own, IEnumerable<KeptContract> kept, bool isReader = false)
     {
-        const int shown = 5;
+        const int shown = 20;
         var byName = kept.ToLookup(each => each.Name);
+        var dropped = byName.Select(same => same.Key).Except(own.Select(contract => contract.Name)).ToList();
         var changes =
             from contract in own
-            let shapes = byName[contract.Name].Where(each => each.StoredIn is StoredIn.None).Select(each => each.Shape)
-            where !shapes.Contains(contract.Text)
-            where !contract.IsReplayed || byName[contract.Name].Any(each => each.StoredIn is not StoredIn.None)
-            from shape in shapes
-            from change in ContractComparison.Conflicts(contract, SchemaText.Read(shape)[0], isReader)
+            let versions = byName[contract.Name]
+            from change in versions.Any() ? contract.ConflictsWith(versions, isReader) : contract.Hides(dropped)
             select $"the contract '{contract.Name}' has changed: {change}";
         var lines = changes.Distinct().ToList();
         var rest = lines.Count > shown ? $"; and {lines.Count - shown} more" : "";
@@ -74,10 +74,21 @@ internal sealed class Contract
                 Visit(inner, part.Schema.Kind is Schema.Object or Schema.Subtypes ? inner.Name : member);
         }
     }
-}
 
-/// <summary>A type, and the name of one of its parts, as a <see cref="ContractChangeAttribute"/> has them.</summary>
-internal sealed record Site(Type Owner, string Name)
-{
-    public bool IsMeant => Schema.MeantChangesOf(Owner).Contains(Name);
+    private IEnumerable<string> ConflictsWith(IEnumerable<KeptContract> versions, bool isReader)
+    {
+        var shapes = versions.Where(each => each.StoredIn is StoredIn.None).Select(each => each.Shape).ToList();
+        var isOnlyReplayed = IsReplayed && versions.All(each => each.StoredIn is StoredIn.None);
+        return isOnlyReplayed || shapes.Contains(Text)
+            ? []
+            : shapes.SelectMany(shape => ContractComparison.Conflicts(this, SchemaText.Read(shape)[0], isReader));
+    }
+
+    // A list and a set with one name are two collections, so a collection of another kind begins empty.
+    private IEnumerable<string> Hides(IEnumerable<string> dropped) =>
+        from name in Name.Split('/') is [_, _, _, _] && !Site.IsMeant ? dropped : []
+        let own = Name.Split('/')
+        let old = name.Split('/')
+        where old.Length == own.Length && old[0] == own[0] && old[1] != own[1] && old[2] == own[2]
+        select $"'{Site.Name}' was a {old[1]}, and a {own[1]} does not have its items: keep the {old[1]}, or {Site.Advice}";
 }

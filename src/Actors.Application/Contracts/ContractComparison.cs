@@ -1,5 +1,5 @@
+using System.Reflection;
 using Actors.Hosting;
-using Actors.Typed.RoundTrips;
 
 namespace Actors.Contracts;
 
@@ -40,7 +40,7 @@ internal sealed class ContractComparison
     public static List<string> Conflicts(Contract own, SchemaPart kept, bool isReader = false)
     {
         var comparison = new ContractComparison(own.IsKey, isReader);
-        comparison.CompareValue(kept, own.Root, own.Site);
+        comparison.CompareValue(kept, own.Root, own.Site.After(kept.Schema));
         return comparison._conflicts;
     }
 
@@ -52,19 +52,30 @@ internal sealed class ContractComparison
 
     private static string Listed(IEnumerable<SchemaPart> parts) => string.Join(", ", parts.Select(part => part.Name));
 
+    private static Site SiteOf(SchemaPart part, Schema kept, Schema own) => new Site(own.Type!, part.Name).After(kept);
+
     private static bool IsMember(SchemaPart part) => part.Schema.Kind is not Schema.Subtypes;
 
-    private static string RenameFix(Schema own, SchemaPart lacked, SchemaPart added)
+    /// <summary>It names the new part only when there is no choice, because a wrong guess would swap two members.</summary>
+    private static string RenameFix(Schema own, SchemaPart lacked, List<SchemaPart> added)
     {
+        var name = Site.Quoted(lacked.Name);
+        var fitting = added.FindAll(part => Widens(lacked.Schema.Kind, part.Schema.Kind));
+        var only = fitting is [var single] ? single : null;
+        if (fitting.Count == 0)
+            return $"keep {lacked.Name}";
         if (own.Kind is Schema.TextEnum)
-            return $"write [JsonStringEnumMemberName(\"{lacked.Name}\")] before {added.Name}";
+            return $"if it is renamed, write [JsonStringEnumMemberName({name})] before {only?.Name ?? "its new name"}";
         if (own.Kind is Schema.Subtypes)
-            return $"write [JsonDerivedType(typeof({added.Schema.Type?.Name ?? "YourType"}), \"{lacked.Name}\")]";
+            return $"if it is renamed, write [JsonDerivedType(typeof({only?.Schema.Type?.Name ?? "ItsType"}), {name})]";
 
         // On the parameter of a record, an attribute needs its target.
-        var member = WrittenMember.NameOf(added.Property!);
-        var isPositional = added.Property!.AssociatedParameter is { IsMemberInitializer: false } parameter && parameter.Name == member;
-        return $"write [{(isPositional ? "property: " : "")}JsonPropertyName(\"{lacked.Name}\")] before {member}";
+        var member = fitting[0].Property!.AttributeProvider as MemberInfo;
+        var parameters = member?.DeclaringType!.GetConstructors().SelectMany(constructor => constructor.GetParameters()) ?? [];
+        var target = member is PropertyInfo && parameters.Any(parameter => parameter.Name == member.Name) ? "property: " : "";
+        var owner = member?.DeclaringType is { } declaring && declaring != own.Type ? $"{declaring.Name}." : "";
+        var place = only is null ? $"the new name of {lacked.Name}" : $"{owner}{member?.Name ?? only.Name}";
+        return $"if it is renamed, write [{target}JsonPropertyName({name})] before {place}";
     }
 
     private void Refuse(Site site, string change, string fix)
@@ -72,7 +83,7 @@ internal sealed class ContractComparison
         if (_isKey)
             _conflicts.Add($"{change}: {KeyFix}");
         else if (!site.IsMeant)
-            _conflicts.Add($"{change}: {fix}, or mark {NameOf(site.Owner)} with [ContractChange(\"{site.Name}\")] if the change is meant");
+            _conflicts.Add($"{change}: {fix}, or {site.Advice}");
     }
 
     // A member that has moved into another object, or out of it, is lost like a renamed one.
@@ -98,7 +109,7 @@ internal sealed class ContractComparison
         if (!Reads(own, kept))
         {
             var change = $"'{site.Name}' of {NameOf(site.Owner)} was stored as {KindOf(kept)}, and is {KindOf(own)} now";
-            Refuse(site, change, "keep the old type, and use a new name for the new one");
+            Refuse(site, change, $"let it be {KindOf(kept)} again, and give the new kind a new name");
             return;
         }
 
@@ -112,7 +123,7 @@ internal sealed class ContractComparison
                 break;
             case Schema.Object or Schema.Subtypes or Schema.TextEnum:
                 CompareNames(kept.Schema, own.Schema);
-                CompareShared(kept.Schema, own.Schema, part => new Site(own.Schema.Type!, part.Name));
+                CompareShared(kept.Schema, own.Schema, part => SiteOf(part, kept.Schema, own.Schema));
                 break;
             default:
                 CompareShared(kept.Schema, own.Schema, _ => site);
@@ -140,18 +151,18 @@ internal sealed class ContractComparison
 
     private void CompareNumbers(Schema kept, Schema own)
     {
-        var type = NameOf(own.Type!);
         foreach (var value in kept.Parts)
         {
             var number = value.Schema.Kind;
-            var namesake = own.Parts.Find(each => each.Name == value.Name);
-            var successor = own.Parts.Find(each => each.Schema.Kind == number);
-            var isAlias = kept.Parts.Exists(each => each.Name == successor?.Name && each.Schema.Kind == number);
-            if (namesake?.Schema.Kind == number || (namesake is null && (successor is null || isAlias)))
+            var hasMoved = own.Parts.Exists(each => each.Name == value.Name && each.Schema.Kind != number);
+            var successor = own.Parts.Find(each => each.Schema.Kind == number && !HadNumber(each.Name, number));
+            if (!hasMoved && successor is null)
                 continue;
-            var change = $"{type}.{value.Name} was stored as {number}, which is {successor?.Name ?? "no value"} now";
-            Refuse(new Site(own.Type!, value.Name), change, $"keep {value.Name} = {number}");
+            var change = $"{NameOf(own.Type!)}.{value.Name} was stored as {number}, which is {successor?.Name ?? "no value"} now";
+            Refuse(SiteOf(value, kept, own), change, $"keep {value.Name} = {number}, and give each new value a number of its own");
         }
+
+        bool HadNumber(string name, string number) => kept.Parts.Exists(each => each.Name == name && each.Schema.Kind == number);
     }
 
     private void CompareNames(Schema kept, Schema own)
@@ -163,27 +174,25 @@ internal sealed class ContractComparison
             return;
         }
 
-        var lacked = kept.Parts.ExceptBy(own.Parts.Select(part => part.Name), part => part.Name).ToList();
-        var added = own.Parts.ExceptBy(kept.Parts.Select(part => part.Name), part => part.Name).Where(IsMember).ToList();
-        lacked.RemoveAll(part => !_isKey && SiteOf(part).IsMeant);
-        if (lacked.Find(part => !IsMember(part)) is { } subtypes)
-            Refuse(SiteOf(subtypes), $"{type} has lost its subtypes ({Listed(subtypes.Schema.Parts)})", "keep each [JsonDerivedType]");
         foreach (var part in own.Parts.Where(IsNewlyRequired))
-            Refuse(SiteOf(part), $"{type} requires {part.Name}, which stored values lack", "let JSON read it without that");
+            Refuse(SiteOf(part, kept, own), $"{type} requires {part.Name}, which stored values lack", "let JSON read it without that");
 
-        lacked.RemoveAll(part => !IsMember(part));
-        if (lacked is [var first, ..] && added.Count > 0)
+        var added = own.Parts.ExceptBy(kept.Parts.Select(part => part.Name), part => part.Name).Where(IsMember).ToList();
+        foreach (var lacked in kept.Parts.ExceptBy(own.Parts.Select(part => part.Name), part => part.Name))
         {
-            var fix = RenameFix(own, first, added.Find(part => KindOf(part) == KindOf(first)) ?? added[0]);
-            Refuse(SiteOf(first), $"{type} lacks the stored {Listed(lacked)}, and has the new {Listed(added)}", fix);
-        }
-        else if (own.Kind is Schema.Object)
-        {
-            _scope.Lacked.AddRange(lacked.Select(SiteOf));
-            _scope.Added.AddRange(added.Select(SiteOf));
+            var site = SiteOf(lacked, kept, own);
+            if (!IsMember(lacked))
+                Refuse(site, $"{type} has lost its subtypes ({Listed(lacked.Schema.Parts)})", "keep each [JsonDerivedType]");
+            else if (added.Count > 0)
+                Refuse(site, $"{type} lacks the stored {lacked.Name}, and has the new {Listed(added)}", RenameFix(own, lacked, added));
+            else if (own.Kind is Schema.Object)
+                _scope.Lacked.Add(site);
+            else if (!_isReader)
+                Refuse(site, $"{type} lacks the stored {lacked.Name}, so its values cannot be read", $"keep {lacked.Name}");
         }
 
-        Site SiteOf(SchemaPart part) => new(own.Type!, part.Name);
+        if (own.Kind is Schema.Object)
+            _scope.Added.AddRange(added.Select(part => SiteOf(part, kept, own)));
 
         // A class that was not abstract has stored its own values without a discriminator.
         bool IsNewlyRequired(SchemaPart part) =>

@@ -31,7 +31,7 @@ public static class ContractFile
             ?? throw new InvalidOperationException("these services have no contracts: pass those of a host with AddActors");
         var file = Path.GetFullPath(path, services.GetRequiredService<IHostEnvironment>().ContentRootPath);
         var updates = Environment.GetEnvironmentVariable(Variable) is not (null or "" or "0" or "false");
-        Verify([.. feature.Own.Where(contract => !contract.IsReplayed)], file, updates);
+        Verify(feature.Own, file, updates);
     }
 
     internal static void Verify(IReadOnlyList<Contract> own, string path, bool updates)
@@ -39,7 +39,15 @@ public static class ContractFile
         var kept = Read(path);
         if (Contract.WhyMisread(own, kept) is { } refusal)
             throw new InvalidOperationException($"a cluster with the contracts of {path} would refuse this release: {refusal}");
-        var added = own.ExceptBy(kept.Select(each => each.Shape), contract => contract.Text).ToList();
+        var dropped = kept.Where(each => each.Group is null).Select(each => each.Name).Except(own.Select(contract => contract.Name));
+        if (dropped.FirstOrDefault() is { } name)
+        {
+            throw new InvalidOperationException($"no type has the name '{name}' any more: keep one while events or waiting messages "
+                + $"may have that name, or else remove its lines from {path}");
+        }
+
+        var added = own.Where(contract => !contract.IsReplayed).ExceptBy(kept.Select(each => each.Shape), contract => contract.Text)
+            .ToList();
         if (added.Count == 0)
             return;
         if (!updates)
@@ -62,7 +70,7 @@ public static class ContractFile
         }
         catch (FormatException e)
         {
-            throw new InvalidOperationException($"{path}: {e.Message}", e);
+            throw new InvalidOperationException($"{path}: {e.Message}; in a merge, keep the versions of both sides", e);
         }
     }
 }

@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Actors.Contracts;
@@ -18,6 +17,7 @@ internal sealed class Schema(string kind, Type? type = null)
     public const string TextEnum = "text-enum";
     public const string Converter = "own-converter";
     public const string TooLarge = "too-large";
+    public const string MeantChange = "meant-change";
 
     public string Kind => kind;
 
@@ -26,11 +26,10 @@ internal sealed class Schema(string kind, Type? type = null)
     /// <summary>The members, the subtypes, the values of an enum with their numbers as kinds, or the key and the item.</summary>
     public List<SchemaPart> Parts { get; } = [];
 
-    public bool IsCompared => kind is not (Converter or TooLarge);
+    /// <summary>The names in the type's <see cref="ContractChangeAttribute"/>s, as often as they appear there.</summary>
+    public List<string> Meant { get; } = [.. Site.MarksOf(type)];
 
-    /// <summary>The names of the <see cref="ContractChangeAttribute"/>s of a type.</summary>
-    public static HashSet<string> MeantChangesOf(Type? type) =>
-        [.. type?.GetCustomAttributes<ContractChangeAttribute>().SelectMany(change => change.Names) ?? []];
+    public bool IsCompared => kind is not (Converter or TooLarge);
 }
 
 /// <summary>A named place in a <see cref="Schema"/>, or the whole value.</summary>

@@ -78,7 +78,7 @@ internal sealed class SchemaBuilder(ValueShapes shapes, bool isKey)
 
         // Each subtype has the members of an abstract class itself.
         foreach (var property in shape is { Kind: ShapeKind.Object, Type.IsAbstract: false } ? MembersOf(shape) : [])
-            yield return MemberOf(property) with { IsRequired = property.IsRequired, Property = property };
+            yield return MemberOf(property, shape.Contract) with { IsRequired = property.IsRequired, Property = property };
         if (shape.Contract.PolymorphismOptions is { } polymorphism)
             yield return SubtypesOf(shape.Type, polymorphism);
     }
@@ -93,10 +93,10 @@ internal sealed class SchemaBuilder(ValueShapes shapes, bool isKey)
         ? key with { Schema = TextEnumOf(type, Enum.GetNames(type).Select(name => TextOf(type.GetField(name)!))) }
         : key;
 
-    private SchemaPart MemberOf(JsonPropertyInfo property)
+    private SchemaPart MemberOf(JsonPropertyInfo property, JsonTypeInfo owner)
     {
         if (property.CustomConverter is not { } converter)
-            return PartOf(property.Name, property.PropertyType);
+            return AsWritten(PartOf(property.Name, property.PropertyType), property, owner);
 
         // JSON wraps the converter of a nullable member in one of its own.
         var declared = (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonConverterAttribute>();
@@ -107,6 +107,14 @@ internal sealed class SchemaBuilder(ValueShapes shapes, bool isKey)
         var options = new JsonSerializerOptions { Converters = { converter } };
         var schema = EnumOf(type, value => JsonSerializer.SerializeToElement(value, property.PropertyType, options));
         return new SchemaPart(property.Name, schema) { IsNullable = inner is not null };
+    }
+
+    private static SchemaPart AsWritten(SchemaPart member, JsonPropertyInfo property, JsonTypeInfo owner)
+    {
+        var handling = property.NumberHandling ?? owner.NumberHandling ?? owner.Options.NumberHandling;
+        var isNumber = Enum.TryParse<TypeCode>(member.Schema.Kind, out var code) && code is >= TypeCode.SByte and <= TypeCode.Decimal;
+        var isText = isNumber && handling.HasFlag(JsonNumberHandling.WriteAsString);
+        return isText ? member with { Schema = new Schema($"{member.Schema.Kind}-as-text") } : member;
     }
 
     private SchemaPart SubtypesOf(Type type, JsonPolymorphismOptions polymorphism)

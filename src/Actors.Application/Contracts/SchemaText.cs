@@ -30,7 +30,7 @@ internal static class SchemaText
             }
 
             text.Append(Escape(part.Schema.Kind)).Append('\n');
-            foreach (var inner in part.Schema.Parts)
+            foreach (var inner in part.Schema.Parts.Concat(part.Schema.Meant.Select(MeantChangeOf)))
                 Write(inner, Escape(inner.Name), $"{path}/{Escape(inner.Name)}", depth + 1);
         }
     }
@@ -40,7 +40,7 @@ internal static class SchemaText
     public static List<SchemaPart> Read(string text)
     {
         List<SchemaPart> roots = [];
-        List<(string Path, List<SchemaPart> Parts)> open = [];
+        List<(string Path, Schema Schema)> open = [];
         Dictionary<string, Schema> schemas = [];
         foreach (var (index, line) in text.ReplaceLineEndings("\n").Split('\n').Index())
         {
@@ -52,9 +52,15 @@ internal static class SchemaText
                 throw new FormatException($"line {index + 1} is no part of a contract, such as 'Cents: Int32' below its type");
             open.RemoveRange(depth, open.Count - depth);
             var path = depth == 0 ? name : $"{open[^1].Path}/{name}";
-            (depth == 0 ? roots : open[^1].Parts).Add(part with { Name = depth == 0 ? name : Uri.UnescapeDataString(name) });
+            if (depth > 0 && part.Schema.Kind is Schema.MeantChange)
+            {
+                open[^1].Schema.Meant.Add(Uri.UnescapeDataString(name));
+                continue;
+            }
+
+            (depth == 0 ? roots : open[^1].Schema.Parts).Add(part with { Name = depth == 0 ? name : Uri.UnescapeDataString(name) });
             schemas[path] = part.Schema;
-            open.Add((path, part.Schema.Parts));
+            open.Add((path, part.Schema));
         }
 
         return roots;
@@ -63,6 +69,8 @@ internal static class SchemaText
     /// <summary>Writes the signs of the format, and spaces, as in a URL.</summary>
     public static string Escape(string name) =>
         string.Concat(name.Select(sign => IsPlain(sign) ? $"{sign}" : Uri.EscapeDataString($"{sign}")));
+
+    private static SchemaPart MeantChangeOf(string name) => new(name, new Schema(Schema.MeantChange));
 
     private static bool IsPlain(char sign) => sign is not ('%' or '/' or ':' or '#') && !char.IsWhiteSpace(sign) && !char.IsControl(sign);
 

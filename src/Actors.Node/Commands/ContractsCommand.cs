@@ -33,7 +33,7 @@ internal static class ContractsCommand
                same.Key.Name,
                string.Join(", ", same.Where(each => each.Shape.Length > 0).Select(each => each.Version)),
                string.Join(", ", same.Where(each => each.Shape.Length == 0).Select(each => each.Version)),
-               same.LastOrDefault(each => each.Shape.Length > 0)?.NotCompared ?? "",
+               string.Join("; ", same.Select(each => each.NotCompared).Except([""])),
            ],
     ]);
 
@@ -54,7 +54,11 @@ internal static class ContractsCommand
     {
         const string Description = "Forgets a contract, so that no release is compared with it";
         var name = Name();
-        var version = new Argument<string?>("VERSION") { Description = "One version [default: all]", DefaultValueFactory = _ => null };
+        var version = new Argument<string?>("VERSION")
+        {
+            Description = "One version, or a word of the column 'stored in' [default: all]",
+            DefaultValueFactory = _ => null,
+        };
         var application = new Option<string?>("--application") { Description = "Needed if several have the name", HelpName = "NAME" };
         var yes = new Option<bool>("--yes") { Description = "Confirms that no stored value and no running process has this shape" };
         return ClientCommand.Create(terminal, "forget", Description, [name, version, application, yes], async context =>
@@ -65,7 +69,8 @@ internal static class ContractsCommand
             var query = Parameter("name", parsed.GetValue(name)) + Parameter("version", parsed.GetValue(version))
                 + Parameter("application", parsed.GetValue(application));
             await context.Client.RequireAsync(HttpMethod.Delete, $"{ContractEndpoints.Path}?{query.TrimEnd('&')}");
-            await terminal.Error.WriteLineAsync("the contract is forgotten; a process that has it records it again at its next start");
+            var forgotten = $"{parsed.GetValue(name)} {parsed.GetValue(version)}".TrimEnd();
+            await terminal.Error.WriteLineAsync($"'{forgotten}' is forgotten; a process that has it records it again after a restart");
             return ExitCode.Ok;
         }, hasGroup: false);
 

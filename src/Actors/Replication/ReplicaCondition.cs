@@ -54,4 +54,7 @@ internal enum ReplicaCondition
 
     /// <summary>The leader refuses writes that add data, because members lack space.</summary>
     RefusesData = 16384,
+
+    /// <summary>The replica has its data, and starts when the <see cref="ContractGate"/> opens.</summary>
+    AwaitsContracts = 32768,
 }

@@ -36,6 +36,10 @@ internal sealed class MixedCluster : IAsyncDisposable
     public Task<DiaryApp> StartNodeAsync(Action<ActorsBuilder> declare) =>
         StartAsync(DiaryApp.NodeSettings(0, _seed, _folder), declare, "");
 
+    /// <summary>Starts one of several initial nodes.</summary>
+    public Task<DiaryApp> StartNodeAsync(Action<ActorsBuilder> declare, int node, int[] ports) =>
+        StartAsync(DiaryApp.NodeSettings(node, ports, _folder), declare, "");
+
     /// <summary>Starts the node of a new cluster at the same address.</summary>
     public Task<DiaryApp> StartEmptyNodeAsync(Action<ActorsBuilder> declare) =>
         StartAsync(DiaryApp.NodeSettings(0, _seed, Path.Combine(_folder, "empty")), declare, "");

@@ -76,7 +76,7 @@ internal sealed class GroupDiagnosis
     /// <summary>Null unless the state machine stops a replica. That replica has its data, so an accepted loss would only harm.</summary>
     public static Trouble? OfStateMachine(GroupId group, IEnumerable<ReplicaStatus> answers)
     {
-        var faults = answers.Where(replica => replica.HasAny(ReplicaCondition.MachineFault))
+        var faults = answers.Where(replica => replica.HasAny(ReplicaCondition.MachineFault | ReplicaCondition.AwaitsContracts))
             .GroupBy(replica => replica.Fault, replica => replica.Node)
             .Select(nodes => $"on {Names(nodes)}, {nodes.Key}").ToList();
         return faults.Count == 0 ? null : new(group, TroubleKind.StateMachine, $"group {group} is stuck: {string.Join("; ", faults)}");

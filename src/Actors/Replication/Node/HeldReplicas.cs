@@ -1,9 +1,10 @@
 using Actors.Membership;
+using Actors.Storage;
 
 namespace Actors.Replication;
 
-/// <summary>The replicas of typed state machines that wait for the <see cref="ContractGate"/>. To their groups, they are down.</summary>
-internal sealed class HeldReplicas(ContractGate? gate)
+/// <summary>The replicas of typed state machines that wait for the <see cref="ContractGate"/>.</summary>
+internal sealed class HeldReplicas(ContractGate? gate, IStore store)
 {
     private readonly SortedSet<GroupId> _held = [];
 
@@ -18,11 +19,29 @@ internal sealed class HeldReplicas(ContractGate? gate)
         return mustWait;
     }
 
+    /// <summary>Null unless a replica with data waits. Without an answer, an operator would take that data for lost.</summary>
+    public MachineFault? FaultOf(GroupId group) => _held.Contains(group) && HasData(group)
+        ? new MachineFault(ReplicaCondition.AwaitsContracts, ContractGate.WhyClosed)
+        : null;
+
     public List<GroupId> TakeAll()
     {
         List<GroupId> held = [.. _held];
         _held.Clear();
         return held;
+    }
+
+    // The start of the replica reports a store that fails.
+    private bool HasData(GroupId group)
+    {
+        try
+        {
+            return store.Get(Table.Meta, new GroupKeys(group).Genesis) is not null;
+        }
+        catch (StoreFailedException)
+        {
+            return true;
+        }
     }
 
     // The start of the replica reports a factory that fails.

@@ -57,7 +57,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             Exceptions = new ExceptionLog(environment.Clock, Logging.GetLogger(Context.System, typeof(ExceptionLog))),
         };
         _client = client;
-        _held = new HeldReplicas(environment.Gate);
+        _held = new HeldReplicas(environment.Gate, _environment.Store);
         _strikes = environment.RunningCalls is { } calls ? new StrikeReporter(calls, environment.Node, _logger) : null;
         _elsewhere = new GroupsElsewhere(_environment, MachineLevelOf);
         _replicaRun = _run = _started = (Math.Max(environment.Start, environment.Clock.UtcNow.UtcTicks) - DateTimeOffset.UnixEpoch.Ticks) / TimeSpan.TicksPerMillisecond;      // higher than that of any earlier process
@@ -179,7 +179,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case LargeAnswer or FetchAnswer: AnswerServer.Of(Context, _environment).Tell(message); break;
             case RelayTick: OnRelayTick(); break;
             case StatusRequest m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;        // also while a replica asks whether this node belongs to the group
-            case StatusRequest m when MachineFaultOf(m.Group) is { } fault: ReportFault(m, fault); break;
+            case StatusRequest m when (_held.FaultOf(m.Group) ?? MachineFaultOf(m.Group)) is { } fault: ReportFault(m, fault); break;
             case AskChanges m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;
             case ReplicationMessage m when _kept.Count > 0 && Keep(m.Group, m): break;
             case Requests m when _replicas.TryGetValue(m.Group, out var replica): PassRequests(m, replica); break;

@@ -3,6 +3,7 @@ using System.Reflection;
 using Actors.Backups;
 using Actors.Clustering;
 using Actors.Hosting;
+using Actors.Replication;
 using Actors.Replication.Operations;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -161,6 +162,31 @@ public sealed class ContractClusterTests : IAsyncLifetime
             await Cluster.StopAsync(app);
             Assert.DoesNotContain(calls, call => call.IsCompletedSuccessfully);
         }
+    }
+
+    [Fact]
+    public async Task Without_a_quorum_a_known_release_is_admitted_and_a_new_one_waits_and_says_that_it_has_its_data()
+    {
+        var ports = Ports.Free(2);
+        var both = await Task.WhenAll(StartAsync(First, node: 0), StartAsync(First, node: 1));
+        await UseAsync(both[0], First, times: 1);
+        await UseAsync(both[1], First, times: 2);
+        await Task.WhenAll(both.Select(Cluster.StopAsync).ToList());
+
+        var known = await StartAsync(First, node: 0);
+        await NodePlan.Of(known.System).ContractGate!.Opened.WaitAsync(DiaryApp.Patience);
+        await Cluster.StopAsync(known);
+        var extended = Release("int Cents", "int Cents, int Tip = 0");
+        var waiting = await StartAsync(extended, node: 0);
+
+        await Eventually.TrueAsync("the replica says why it waits", async () =>
+            (await waiting.System.GetReplication().StatusAsync(TimeSpan.FromMilliseconds(200)))
+                .Any(replica => replica is { Group.Value: "sales", Fault: ContractGate.WhyClosed }));
+        Assert.Equal(HealthStatus.Unhealthy, (await MixedCluster.HealthAsync(waiting, "replication")).Status);
+        await StartAsync(First, node: 1);
+        await UseAsync(waiting, extended, times: 3);
+
+        Task<DiaryApp> StartAsync(Assembly release, int node) => Cluster.StartNodeAsync(Declare(release), node, ports);
     }
 
     [Fact]

@@ -9,6 +9,8 @@ namespace Actors.Persistence.Tests.Application.Contracts;
 public sealed class ContractRuleTests
 {
     private const string Shapes = """[JsonDerivedType(typeof(A), "a")] abstract record B; record A(int X) : B; record T(B Shape);""";
+    private const string Unmarked = "record T(Guid A);";
+    private const string Marked = """[ContractChange("A")] record T(string A);""";
     private const string AsText = "[JsonConverter(typeof(JsonStringEnumConverter))]";
     private const string Converter = """
         class C : JsonConverter<int> {
@@ -38,11 +40,27 @@ public sealed class ContractRuleTests
         ["a rollback of a meant change"] = (["record T(int A);", "[ContractChange(\"A\")] record T(int B);", "record T(int A);"], null),
         ["a type that contains itself"] = (["record T(T Next, int A);", "record T(U Next, int A); record U(T Next, int A, int B);"], null),
         ["a renamed member"] = (["record T(int Cents);", "record T(int Amount);"],
-            "the contract 'paid' has changed: T lacks the stored Cents, and has the new Amount: write "
+            "the contract 'paid' has changed: T lacks the stored Cents, and has the new Amount: if it is renamed, write "
             + "[property: JsonPropertyName(\"Cents\")] before Amount, or mark T with [ContractChange(\"Cents\")] if the change is meant"),
         ["the fix of a renamed member"] = (["record T(int Cents);", "record T([property: JsonPropertyName(\"Cents\")] int Amount);"], null),
         ["a renamed property in a list"] = (["record T(L[] All); class L { public int Cents { get; set; } }",
             "record T(L[] All); class L { public int Sum { get; set; } }"], "write [JsonPropertyName(\"Cents\")] before Sum"),
+        ["two renamed members"] = (["record T(string From, string To);", "record T(string Sender, string Recipient);"],
+            "JsonPropertyName(\"From\")] before the new name of From"),
+        ["a renamed member of a struct"] = (["record struct T(int A);", "record struct T(int B);"], "[property: JsonPropertyName("),
+        ["a renamed member of a base"] = (["record B(int A); record T(int A) : B(A);", "record B(int Z); record T(int Z) : B(Z);"],
+            "before B.Z"),
+        ["a member of another kind in its place"] = (["record T(int A);", "record T(string B);"], "has the new B: keep A, or mark"),
+        ["a second change of a marked member"] = ([Unmarked, Marked, Marked.Replace("string A", "string B")], "a further [ContractChange("),
+        ["a second mark"] = ([Unmarked, Marked, "[ContractChange(\"A\")]" + Marked.Replace("string A", "string B")], null),
+        ["a new member beside a marked one"] = ([Unmarked, Marked, Marked.Replace("string A", "string A, int B")], null),
+        ["a second name for a number"] = (["enum K { A, B } record T(K K);", "enum K { A, Z, B = 1 } record T(K K);"], "which is Z now"),
+        ["a removed subtype"] = ([Shapes.Replace("\"a\")", "\"a\"), JsonDerivedType(typeof(C), \"c\")") + "record C : B;", Shapes],
+            "B lacks the stored c, so its values cannot be read"),
+        ["a number that was a text"] = (["[JsonNumberHandling(JsonNumberHandling.WriteAsString)] record T(int A);", "record T(int A);"],
+            "as Int32-as-text, and is Int32 now"),
+        ["a list that becomes a set of a machine"] = ([Machine("""List<int>("a")"""), Machine("""Set<int>("a")""")],
+            "'a' was a list, and a set does not have its items"),
         ["a rename in two releases"] = (["record T(int A);", "record T(int A, int B);", "record T(int B);"], "lacks the stored A"),
         ["a meant rename"] = (["record T(int Cents);", "[ContractChange(\"Cents\")] record T(int Amount);"], null),
         ["a mistake beside a meant change"] = (["record T(int A, int B);", "[ContractChange(\"A\")] record T(int C, int D);"], "stored B"),
@@ -92,6 +110,10 @@ public sealed class ContractRuleTests
     [MemberData(nameof(Names))]
     public void A_change_starts_or_is_refused_with_its_fix(string change)
     {
+        Assert.All(
+            TypesOf(change).SelectMany(CompiledCode.ContractsOf),
+            contract => Assert.Equal(contract.Text, SchemaText.Write(SchemaText.Read(contract.Text).Single())));
+
         var refusal = CompiledCode.RefusalOf(TypesOf(change));
 
         if (Changes[change].Refusal is { } expected)
@@ -138,6 +160,7 @@ public sealed class ContractRuleTests
 
             Assert.Contains("lacks the stored A", FailureOf(types[2], updates: true), StringComparison.Ordinal);
             Assert.Equal(text, File.ReadAllText(file));
+            Assert.Contains("no type has the name 'paid' any more", FailureOf([], updates: true), StringComparison.Ordinal);
 
             File.WriteAllText(file, text.Replace("\n", " \r\n").Replace("  ", "\t").TrimEnd(), System.Text.Encoding.Unicode);
             ContractFile.Verify(types[1], file, updates: false);

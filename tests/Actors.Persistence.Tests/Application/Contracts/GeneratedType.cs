@@ -74,7 +74,7 @@ internal sealed record GeneratedType(
     {
         var (owner, member) = PickMember(random);
         var canMove = owner is "I" && Classes["I"].Count > 1;
-        return random.Next(9) switch
+        return random.Next(10) switch
         {
             0 => Replace(owner, member, member with { Kind = Pick(random, [.. Scalars, "K"]) }),
             1 => Replace(owner, member, member with { Wrapper = Pick(random, Wrappers) }),
@@ -82,7 +82,8 @@ internal sealed record GeneratedType(
             3 => this with { Values = Values.Reverse() },
             4 => this with { IsEnumText = !IsEnumText },
             5 => this with { Subtypes = Subtypes.SetItem("S1", "uno") },
-            6 when canMove => With("I", members => members.Remove(member)).With("T", members => members.Add(member)),
+            6 => this with { Subtypes = Subtypes.Remove("S1") },
+            7 when canMove => With("I", members => members.Remove(member)).With("T", members => members.Add(member)),
             _ => Replace(owner, member, member with { JsonName = $"{member.JsonName}x" }),
         };
     }

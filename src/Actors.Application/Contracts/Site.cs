@@ -1,0 +1,24 @@
+using System.Reflection;
+using Actors.Hosting;
+
+namespace Actors.Contracts;
+
+/// <summary>A type, and the name of one of its parts, as a <see cref="ContractChangeAttribute"/> has them.</summary>
+/// <param name="Earlier">How often the kept contract had that name in its attributes. Each one excuses only one change.</param>
+internal sealed record Site(Type Owner, string Name, int Earlier = 0)
+{
+    public bool IsMeant => Marks.Count() > Earlier;
+
+    public IEnumerable<string> Marks => MarksOf(Owner).Where(name => name == Name);
+
+    public string Advice =>
+        $"mark {KeyedGroup.TextOf(Owner)} with {(Marks.Any() ? "a further " : "")}[ContractChange({Quoted(Name)})] if the change is meant";
+
+    public static IEnumerable<string> MarksOf(Type? type) =>
+        (type?.GetCustomAttributes<ContractChangeAttribute>() ?? []).SelectMany(change => change.Names).Order(StringComparer.Ordinal);
+
+    /// <summary>A literal of C#.</summary>
+    public static string Quoted(string name) => $"\"{name.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"";
+
+    public Site After(Schema kept) => this with { Earlier = kept.Meant.Count(name => name == Name) };
+}

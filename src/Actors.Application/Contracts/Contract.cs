@@ -7,13 +7,13 @@ namespace Actors.Contracts;
 /// <summary>The JSON shape of a name in this program.</summary>
 internal sealed class Contract
 {
-    /// <summary>A row of the metadata group must fit one message.</summary>
+    /// <summary>A row of the metadata group must fit one command, with its names.</summary>
     private const int MaxBytes = 64 << 10;
 
     /// <param name="name">Its parts are escaped already.</param>
     /// <param name="shapes">Null for a codec that is not JSON.</param>
     /// <param name="site">See <see cref="Site"/>.</param>
-    public Contract(string name, Type type, ValueShapes? shapes, Site site, bool isKey = false)
+    public Contract(string name, Type type, ValueShapes? shapes, ChangeSite site, bool isKey = false)
     {
         Site = site;
         IsKey = isKey;
@@ -32,7 +32,7 @@ internal sealed class Contract
     public string Text { get; }
 
     /// <summary>Where a change of the whole value is marked as meant.</summary>
-    public Site Site { get; }
+    public ChangeSite Site { get; }
 
     public bool IsKey { get; }
 

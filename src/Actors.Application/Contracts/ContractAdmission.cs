@@ -6,8 +6,7 @@ using Actors.Replication.Operations;
 namespace Actors.Contracts;
 
 /// <summary>Compares the contracts of a starting process with those of its application in the cluster, and records them.</summary>
-internal sealed class ContractAdmission(
-    ClusterNode node, RootTable table, string application, IReadOnlyList<Contract> own, ContractGate gate)
+internal sealed class ContractAdmission(ClusterNode node, string application, IReadOnlyList<Contract> own, ContractGate gate)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
@@ -22,6 +21,9 @@ internal sealed class ContractAdmission(
 
     public static IEnumerable<KeptContract> KeptIn(RootCopy copy, string application) =>
         ContractRows.In(copy).Where(contract => contract.Application == application);
+
+    public static RootTable TableOf(ClusterNode node) =>
+        node.Root?.Table ?? RootTable.OfClient(node.ClientOf(ReservedGroups.Root), node.Metadata);
 
     /// <summary>Opens the gate and returns null, or returns why this release is refused.</summary>
     /// <remarks>A release that has served finds its contracts in this node's own copy, so it needs no quorum.</remarks>
@@ -59,6 +61,7 @@ internal sealed class ContractAdmission(
     // The write is a compare-and-swap. So of two releases that do not fit each other, only one is recorded.
     private async Task<Verdict> TryRecordAsync()
     {
+        var table = TableOf(node);
         try
         {
             while (true)

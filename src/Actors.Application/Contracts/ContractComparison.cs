@@ -52,14 +52,14 @@ internal sealed class ContractComparison
 
     private static string Listed(IEnumerable<SchemaPart> parts) => string.Join(", ", parts.Select(part => part.Name));
 
-    private static Site SiteOf(SchemaPart part, Schema kept, Schema own) => new Site(own.Type!, part.Name).After(kept);
+    private static ChangeSite SiteOf(SchemaPart part, Schema kept, Schema own) => new ChangeSite(own.Type!, part.Name).After(kept);
 
     private static bool IsMember(SchemaPart part) => part.Schema.Kind is not Schema.Subtypes;
 
     /// <summary>It names the new part only when there is no choice, because a wrong guess would swap two members.</summary>
     private static string RenameFix(Schema own, SchemaPart lacked, List<SchemaPart> added)
     {
-        var name = Site.Quoted(lacked.Name);
+        var name = ChangeSite.Quoted(lacked.Name);
         var fitting = added.FindAll(part => Widens(lacked.Schema.Kind, part.Schema.Kind));
         var only = fitting is [var single] ? single : null;
         if (fitting.Count == 0)
@@ -78,7 +78,7 @@ internal sealed class ContractComparison
         return $"if it is renamed, write [{target}JsonPropertyName({name})] before {place}";
     }
 
-    private void Refuse(Site site, string change, string fix)
+    private void Refuse(ChangeSite site, string change, string fix)
     {
         if (_isKey)
             _conflicts.Add($"{change}: {KeyFix}");
@@ -87,7 +87,7 @@ internal sealed class ContractComparison
     }
 
     // A member that has moved into another object, or out of it, is lost like a renamed one.
-    private void CompareValue(SchemaPart kept, SchemaPart own, Site site)
+    private void CompareValue(SchemaPart kept, SchemaPart own, ChangeSite site)
     {
         var outer = _scope;
         _scope = new Scope();
@@ -101,7 +101,7 @@ internal sealed class ContractComparison
         _scope = outer;
     }
 
-    private void Compare(SchemaPart kept, SchemaPart own, Site site)
+    private void Compare(SchemaPart kept, SchemaPart own, ChangeSite site)
     {
         var isSkipped = site.IsMeant || !kept.Schema.IsCompared || !own.Schema.IsCompared;
         if (isSkipped && !_isKey)
@@ -138,7 +138,7 @@ internal sealed class ContractComparison
         return Widens(kept.Schema.Kind, own.Schema.Kind) && (own.IsNullable || !kept.IsNullable);
     }
 
-    private void CompareShared(Schema kept, Schema own, Func<SchemaPart, Site> siteOf)
+    private void CompareShared(Schema kept, Schema own, Func<SchemaPart, ChangeSite> siteOf)
     {
         foreach (var (keptPart, ownPart) in kept.Parts.Join(own.Parts, part => part.Name, part => part.Name, (a, b) => (a, b)))
         {
@@ -204,8 +204,8 @@ internal sealed class ContractComparison
     {
         public HashSet<(Schema Kept, Schema Own)> Compared { get; } = [];
 
-        public List<Site> Lacked { get; } = [];
+        public List<ChangeSite> Lacked { get; } = [];
 
-        public List<Site> Added { get; } = [];
+        public List<ChangeSite> Added { get; } = [];
     }
 }

@@ -77,15 +77,12 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     private async Task AdmitAsync(ClusterNode node, CancellationToken stop)
     {
         _watch = new MisreadWatch(Own, _log);
-        _admission = new ContractAdmission(node, TableOf(node), _system.Name, Own, Gate);
+        _admission = new ContractAdmission(node, _system.Name, Own, Gate);
         if (await _admission.RunAsync(stop).ConfigureAwait(false) is { } refusal)
             Refuse(refusal);
         else
-            node.Jobs.Repeat("record the stored names", Interval, _ => _stored.RecordAsync(TableOf(node), node.Metadata));
+            node.Jobs.Repeat("record the stored names", Interval, ended => _stored.RecordAsync(node, ended));
     }
-
-    private static RootTable TableOf(ClusterNode node) =>
-        node.Root?.Table ?? RootTable.OfClient(node.ClientOf(ReservedGroups.Root), node.Metadata);
 
     // A thin client records nothing. It compares again whenever the nodes have recorded more.
     private async Task FollowAsync(CancellationToken stop)

@@ -27,8 +27,10 @@ internal sealed class DeclaredContracts(ActorsBuilder declared, ActorSystem syst
         group named by named.Options into ofCall
         let shapes = NamedJson.Create(ofCall.Key).Shapes
         from named in ofCall
-        let site = new Site(named.Type, named.Name)
-        select new Contract(SchemaText.Escape(named.Name), named.Type, shapes, site) { IsReplayed = IsOnlyState(named.Type) };
+        let site = new ChangeSite(named.Type, named.Name)
+        from contract in Guarded(named.Name, () =>
+            [new Contract(SchemaText.Escape(named.Name), named.Type, shapes, site) { IsReplayed = IsOnlyState(named.Type) }])
+        select contract;
 
     // A changed state outdates its snapshots. But a state that is also a message travels, and a reply is stored for repetitions.
     private bool IsOnlyState(Type type)
@@ -66,8 +68,8 @@ internal sealed class DeclaredContracts(ActorsBuilder declared, ActorSystem syst
         return held.Concat(called);
     }
 
-    // A class that cannot be created, or a type that JSON refuses, must fail only its own group.
-    private List<Contract> Guarded(string group, Func<IEnumerable<Contract>> find)
+    // A class that cannot be created, or a type that JSON refuses, must not keep the rest of the program from serving.
+    private List<Contract> Guarded(string name, Func<IEnumerable<Contract>> find)
     {
         try
         {
@@ -75,7 +77,7 @@ internal sealed class DeclaredContracts(ActorsBuilder declared, ActorSystem syst
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            log.Warning("the contracts of the state machine of '{0}' are not compared: {1}", group, e.Message);
+            log.Warning("the contracts of '{0}' are not compared: {1}", name, e.Message);
             return [];
         }
     }

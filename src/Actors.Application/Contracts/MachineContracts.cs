@@ -30,7 +30,7 @@ internal static class MachineContracts
         {
             // A computed name is not known, so the types stand for it.
             var arguments = method.GetGenericArguments();
-            var site = new Site(type, name ?? $"*{string.Join(',', arguments.Select(KeyedGroup.TextOf))}");
+            var site = new ChangeSite(type, name ?? $"*{string.Join(',', arguments.Select(KeyedGroup.TextOf))}");
             var prefix = $"{group}/{method.Name.ToLowerInvariant()}/{SchemaText.Escape(site.Name)}";
             var shapes = method.ContainsGenericParameters ? null : ShapesOf(codec);
             if (method.Name is not "List")
@@ -43,7 +43,7 @@ internal static class MachineContracts
     /// <param name="role">The end of the contract's name.</param>
     /// <param name="owner">The class whose attribute may mark a change of the whole value.</param>
     public static Contract OfValue(string group, string role, Type type, IValueCodec codec, Type owner) =>
-        new($"{group}/{role}", type, ShapesOf(codec), new Site(owner, role));
+        new($"{group}/{role}", type, ShapesOf(codec), new ChangeSite(owner, role));
 
     private static ValueShapes? ShapesOf(IValueCodec codec) => (codec as LosslessJson)?.Shapes;
 

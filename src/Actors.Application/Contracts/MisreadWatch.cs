@@ -75,7 +75,7 @@ internal sealed class MisreadWatch(IEnumerable<Contract> contracts, ILoggingAdap
             return null;
         var known = property.Options.GetTypeInfo(schema.Type!).Properties.Select(each => each.Name);
         var unknown = value.EnumerateObject().Select(member => member.Name).Except(known)
-            .FirstOrDefault(name => name is not ['$', ..] && !new Site(schema.Type!, name).IsMeant);
+            .FirstOrDefault(name => name is not ['$', ..] && !new ChangeSite(schema.Type!, name).IsMeant);
         return unknown is null ? null : $"has {unknown}, which {schema.Type!.Name} ignores, and lacks {missing.Name}, which gets its "
             + $"default: if the member was renamed, write [JsonPropertyName(\"{unknown}\")] before it";
     }

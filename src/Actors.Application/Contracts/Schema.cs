@@ -27,7 +27,7 @@ internal sealed class Schema(string kind, Type? type = null)
     public List<SchemaPart> Parts { get; } = [];
 
     /// <summary>The names in the type's <see cref="ContractChangeAttribute"/>s, as often as they appear there.</summary>
-    public List<string> Meant { get; } = [.. Site.MarksOf(type)];
+    public List<string> Meant { get; } = [.. ChangeSite.MarksOf(type)];
 
     public bool IsCompared => kind is not (Converter or TooLarge);
 }

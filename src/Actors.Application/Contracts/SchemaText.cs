@@ -51,14 +51,15 @@ internal static class SchemaText
             if (rest > 0 || depth > open.Count || content.Split(": ") is not [var name, var kind] || PartOf(kind, schemas) is not { } part)
                 throw new FormatException($"line {index + 1} is no part of a contract, such as 'Cents: Int32' below its type");
             open.RemoveRange(depth, open.Count - depth);
-            var path = depth == 0 ? name : $"{open[^1].Path}/{name}";
-            if (depth > 0 && part.Schema.Kind is Schema.MeantChange)
-            {
+            if (depth == 0)
+                roots.Add(part with { Name = name });
+            else if (part.Schema.Kind is Schema.MeantChange)
                 open[^1].Schema.Meant.Add(Uri.UnescapeDataString(name));
+            else
+                open[^1].Schema.Parts.Add(part with { Name = Uri.UnescapeDataString(name) });
+            if (part.Schema.Kind is Schema.MeantChange)
                 continue;
-            }
-
-            (depth == 0 ? roots : open[^1].Schema.Parts).Add(part with { Name = depth == 0 ? name : Uri.UnescapeDataString(name) });
+            var path = depth == 0 ? name : $"{open[^1].Path}/{name}";
             schemas[path] = part.Schema;
             open.Add((path, part.Schema));
         }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Threading.Channels;
 using Actors.Backups;
 using Actors.Clustering;
 
@@ -10,25 +11,26 @@ internal sealed class StoredNames(string application, IEnumerable<string> known)
 {
     private readonly HashSet<string> _known = [.. known.Select(SchemaText.Escape)];
     private readonly ConcurrentDictionary<(string Name, StoredIn Place), bool> _noted = [];
-    private readonly ConcurrentQueue<KeptContract> _unrecorded = [];
+    private readonly Channel<KeptContract> _news = Channel.CreateUnbounded<KeptContract>();
+    private readonly List<KeptContract> _unrecorded = [];
 
     public void Note(string name, StoredIn place)
     {
         var isKnown = place is StoredIn.None || _noted.ContainsKey((name, place));
         if (!isKnown && _noted.TryAdd((name, place), value: true))
-            _unrecorded.Enqueue(new KeptContract(application, SchemaText.Escape(name), Shape: "", place));
+            _news.Writer.TryWrite(new KeptContract(application, SchemaText.Escape(name), Shape: "", place));
     }
 
-    /// <summary>Each name is recorded once, so that an operator can forget it. Only one task may call this.</summary>
-    public async Task RecordAsync(RootTable table, RootCopy known)
+    /// <summary>Waits for new names, and records each once, so that an operator can forget it. Only one task may call this.</summary>
+    public async Task RecordAsync(ClusterNode node, CancellationToken stop)
     {
-        if (_unrecorded.IsEmpty)
-            return;
-        var marks = _unrecorded.ToArray();
-        if (ContractRows.MissingIn(known, marks).Count > 0)
-            await table.ChangeAsync(copy => ContractRows.MissingIn(copy, marks)).ConfigureAwait(false);
-        foreach (var _ in marks)
-            _unrecorded.TryDequeue(out var _);
+        if (_unrecorded.Count == 0)
+            await _news.Reader.WaitToReadAsync(stop).ConfigureAwait(false);
+        while (_news.Reader.TryRead(out var mark))
+            _unrecorded.Add(mark);
+        if (ContractRows.MissingIn(node.Metadata, _unrecorded).Count > 0)
+            await ContractAdmission.TableOf(node).ChangeAsync(copy => ContractRows.MissingIn(copy, _unrecorded)).ConfigureAwait(false);
+        _unrecorded.Clear();
     }
 
     /// <summary>Null when this program has a type for each stored name.</summary>

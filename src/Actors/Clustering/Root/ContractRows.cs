@@ -1,4 +1,5 @@
 using Actors.Backups;
+using Actors.Replication;
 using Actors.Wire;
 
 namespace Actors.Clustering;
@@ -9,8 +10,8 @@ internal static class ContractRows
     private const string Prefix = "contract/";
     private const string RestoredKey = "contracts-restored";
 
-    /// <summary>The contracts of almost any application fit one command, so they are recorded all or not at all.</summary>
-    private const int CommandBytes = 512 << 10;
+    /// <summary>The new contracts of most releases fit one command, so they are recorded all or not at all.</summary>
+    private const int CommandBytes = GroupSettings.MaxCommandBytesLimit - 1024;
 
     private enum Field
     {

@@ -41,7 +41,7 @@ internal static class CompiledCode
     /// <summary>The contract of a value, or all those of a state machine.</summary>
     public static List<Contract> ContractsOf(Type type) => type.IsAssignableTo(typeof(IEmitsEffects))
         ? [.. MachineContracts.Of("main", (IEmitsEffects)Activator.CreateInstance(type)!)]
-        : [new Contract("paid", type, Json.Shapes, new Site(type, "paid"))];
+        : [new Contract("paid", type, Json.Shapes, new ChangeSite(type, "paid"))];
 
     /// <summary>Why the last release is refused after the others have served; null when it starts.</summary>
     public static string? RefusalOf(params Type[] releases) =>

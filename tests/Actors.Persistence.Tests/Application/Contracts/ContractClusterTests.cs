@@ -267,6 +267,25 @@ public sealed class ContractClusterTests : IAsyncLifetime
             app => Declare(release)(app.ConfigureNode(node => node.RestoreFrom = _backups.FullName));
     }
 
+    [Fact]
+    public async Task More_contracts_than_fit_a_command_reach_a_late_node_and_a_thin_client()
+    {
+        var members = string.Join(", ", Enumerable.Range(0, 12).Select(number => $"int Member{number}"));
+        var values = string.Join(", ", Enumerable.Range(0, 3_400).Select(number => $"Value{number}"));
+        var types = Enumerable.Range(0, 400).Select(number => $"[Name(\"n{number}\")] public record N{number}({members});");
+        var added = $"{string.Concat(types)} [Name(\"large\")] public enum L {{ {values} }}";
+        var large = Release("public record Sale", $"{added} public record Sale");
+
+        var node = await Cluster.StartNodeAsync(Declare(large));
+        await UseAsync(node, large, times: 1);
+        await UseAsync(await Cluster.StartLateNodeAsync(Declare(large)), large, times: 2);
+        var thin = await Cluster.StartThinClientAsync(app => app.AddNamedTypes(large));
+
+        Assert.Equal(300, await CallAsync<long>(thin, large, "PayAsync"));
+        Assert.InRange(KeptAt(thin).Single(kept => kept.Name is "large").Shape.Length, 55_000, 64 << 10);
+        Assert.True(KeptAt(thin).Sum(kept => kept.Shape.Length) > 2 * GroupSettings.MaxCommandBytesLimit, "the contracts fit one command");
+    }
+
     /// <param name="replacements">Pairs of an old text and a new one.</param>
     private static Assembly Release(params string[] replacements) =>
         Releases.GetOrAdd(

@@ -5,7 +5,7 @@ namespace Actors.Contracts;
 
 /// <summary>A type, and the name of one of its parts, as a <see cref="ContractChangeAttribute"/> has them.</summary>
 /// <param name="Earlier">How often the kept contract had that name in its attributes. Each one excuses only one change.</param>
-internal sealed record Site(Type Owner, string Name, int Earlier = 0)
+internal sealed record ChangeSite(Type Owner, string Name, int Earlier = 0)
 {
     public bool IsMeant => Marks.Count() > Earlier;
 
@@ -20,5 +20,5 @@ internal sealed record Site(Type Owner, string Name, int Earlier = 0)
     /// <summary>A literal of C#.</summary>
     public static string Quoted(string name) => $"\"{name.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"";
 
-    public Site After(Schema kept) => this with { Earlier = kept.Meant.Count(name => name == Name) };
+    public ChangeSite After(Schema kept) => this with { Earlier = kept.Meant.Count(name => name == Name) };
 }

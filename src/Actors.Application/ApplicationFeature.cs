@@ -1,3 +1,4 @@
+using Actors.Flow;
 using Actors.Hosting;
 using Actors.Wire;
 using Akka.Actor;
@@ -40,6 +41,8 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
         { IsThinClient: true } => [StartOrder.Use, ExceptionMessages.Use],
         _ => [StartOrder.Use, ExceptionMessages.Use, Converters.Use],
     };
+
+    public override void RequireServices(IServiceProvider services, Config hocon) => _ = TellLimit.In(hocon);
 
     public override void Configure(AkkaConfigurationBuilder akka)
     {

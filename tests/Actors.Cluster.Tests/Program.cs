@@ -39,6 +39,9 @@ internal static class Program
             case ["tally", .. var arguments]:
                 await TallyProgram.RunAsync(arguments);
                 return 0;
+            case ["market", .. var arguments]:
+                await MarketProgram.RunAsync(arguments);
+                return 0;
             case ["till", var release, .. var arguments]:
                 await TillProgram.RunAsync(Enum.Parse<TillRelease>(release), arguments);
                 return 0;

@@ -38,14 +38,13 @@ internal sealed class CallConnection : IHandleEventListener, IDisposable
     /// <summary>False when the other side has closed the connection after the greeting.</summary>
     public Task<bool> Accepted => _accepted.Task;
 
-    public bool IsFull => _handle is StreamAssociation { IsFull: true };
+    public long WaitingBytes => (_handle as StreamAssociation)?.WaitingBytes ?? 0;
 
     /// <summary>False when the connection is closed. The transport writes all waiting frames together, on the thread pool.</summary>
     public bool Write(CallFrame frame)
     {
         _hasWritten = true;
-        var bytes = UnsafeByteOperations.UnsafeWrap(frame.Encode().Memory);
-        return _handle is StreamAssociation stream ? stream.Enqueue(bytes) : _handle.Write(bytes);
+        return StreamAssociation.Enqueue(_handle, UnsafeByteOperations.UnsafeWrap(frame.Encode().Memory));
     }
 
     /// <summary>Returns when the connection has ended, or is silent for too long. A pause of this process does not count.</summary>

@@ -61,6 +61,7 @@ internal sealed class CallFrame
         NodeUid = 15,
         Timeout = 16,
         ShardCount = 17,
+        Credit = 18,
     }
 
     public FrameKind Kind { get; set; }
@@ -100,11 +101,20 @@ internal sealed class CallFrame
     /// <summary>Of the process that sends a greeting or a detour.</summary>
     public long NodeUid { get; set; }
 
-    /// <summary>How many milliseconds a client still waits.</summary>
+    /// <summary>How many milliseconds the caller still waits. Nodes of 0.4.0 send 0 to each other.</summary>
     public long Timeout { get; set; }
 
     /// <summary>In a gateway's answer: the number of shards if the entity's shard runs on that node, and otherwise 0.</summary>
     public int ShardCount { get; set; }
+
+    /// <summary>In an answer: see <see cref="Flow.NodeCredit"/>. A process of 0.4.0 sends 0.</summary>
+    public long Credit { get; set; }
+
+    /// <summary>It is not on the wire. See <see cref="Flow.ReplySizes"/>.</summary>
+    public int ReplySlot { get; set; }
+
+    /// <summary>The size of a reply; null for a refusal.</summary>
+    public int? ReplyBytes => Kind is FrameKind.Reply ? Payload.Length : null;
 
     /// <summary>A request or a reply has at most so many bytes.</summary>
     public int MaxLength => NumberBytes + Payload.Length + Region.Length + Sender.Length + TraceParent.Length
@@ -134,12 +144,15 @@ internal sealed class CallFrame
                 case Field.IsOverload: frame.IsOverload = field.Bool(); break;
                 case Field.Timeout: frame.Timeout = field.Int64(); break;
                 case Field.ShardCount: frame.ShardCount = (int)field.Int64(); break;
+                case Field.Credit: frame.Credit = field.Int64(); break;
                 case Field.NodeUid: frame.NodeUid = field.Int64(); break;
             }
         }
 
         return frame;
     }
+
+    public void SetTimeLeft(TimeSpan left) => Timeout = (long)Math.Clamp(Math.Ceiling(left.TotalMilliseconds), 1, int.MaxValue);
 
     public ByteWriter Encode()
     {
@@ -162,6 +175,7 @@ internal sealed class CallFrame
         Write(fields, Field.NodeUid, NodeUid);
         Write(fields, Field.Timeout, Timeout);
         Write(fields, Field.ShardCount, ShardCount);
+        Write(fields, Field.Credit, Credit);
         return bytes;
     }
 

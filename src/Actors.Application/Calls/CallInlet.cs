@@ -25,6 +25,7 @@ internal sealed class CallInlet(CallNode node, CallPeers peers) : MinimalActorRe
                 OnRequest(from, frame);
                 break;
             case FrameKind.Reply or FrameKind.Refusal:
+                from.Route.Grant(frame.Credit);
                 OnReply(frame);
                 break;
             case FrameKind.Barrier:
@@ -58,9 +59,14 @@ internal sealed class CallInlet(CallNode node, CallPeers peers) : MinimalActorRe
     {
         var reply = node.Payloads.ReadAnswer(frame);
         if (node.Table.Find(frame.Call, frame.IsForwarded) is { } call)
+        {
+            call.Ticket?.OnAnswer(frame.ReplyBytes);
             call.Tell(reply, ActorRefs.NoSender);
+        }
         else if (reply is not (null or CallRefusal))
+        {
             Provider.DeadLetters.Tell(reply, ActorRefs.NoSender);
+        }
     }
 
     private void OnRequest(CallPeer from, CallFrame frame)

@@ -1,3 +1,4 @@
+using Actors.Flow;
 using Actors.Persistence;
 using Akka.Actor;
 using Akka.Cluster;
@@ -22,6 +23,10 @@ internal sealed class CallNode(ExtendedActorSystem system, Transport? transport)
     public CallTable Table { get; } = CallTable.Of(system);
 
     public ILoggingAdapter Log { get; } = Logging.GetLogger(system, typeof(EntityRef));
+
+    public NodeCredit Credit { get; } = NodeCredit.Of(system);
+
+    public TellLimit Tells => field ??= new(system.Settings.Config, Log);
 
     /// <summary>A connection counts as broken when Akka.Remote would say so of its own.</summary>
     public TimeSpan SilenceLimit { get; } = system.Settings.Config.GetTimeSpan($"{Detector}.acceptable-heartbeat-pause");

@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using Actors.Flow;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Akka.Actor;
@@ -46,7 +47,7 @@ internal sealed class CallOutlet(CallNode node, CallPeers peers, IReadOnlySet<st
             return false;
 
         var frame = new CallFrame { Kind = FrameKind.Request, Region = region.Name, RegionUid = region.Uid, Entity = envelope.EntityId };
-        AddSender(frame, sender);
+        var caller = AddSender(frame, sender);
         if (node.Payloads.Write(frame, envelope.Message, region.Address) is { } failure)
         {
             var reason = $"a message to '{envelope.EntityId.ReplaceLineEndings(" ")}' of '{region.Name}' is not sent: {failure.Message}";
@@ -54,21 +55,25 @@ internal sealed class CallOutlet(CallNode node, CallPeers peers, IReadOnlySet<st
                 sender.Tell(new Status.Failure(new SerializationException(reason)), ActorRefs.NoSender);
             else
                 node.Log.Error("{0}", reason);
-        }
-        else if (!peer.Route.TrySendRequest(frame))
-        {
-            DroppedCalls.Refuse(envelope, sender, $"the queue to {region.Address} is full: send fewer calls at a time", isOverload: true);
+            return true;
         }
 
+        // A call that an entity forwards is under way already, so it does not wait for credit.
+        frame.ReplySlot = ReplySizes.SlotOf(frame, envelope.Message);
+        if (!peer.Route.TrySendRequest(frame, frame.IsForwarded ? null : caller as IOpenCall))
+            DroppedCalls.Refuse(envelope, sender, peer.Route.WhyFull, isOverload: true);
         return true;
     }
 
-    private void AddSender(CallFrame frame, IActorRef? sender)
+    /// <summary>Returns null for a message that is no call.</summary>
+    private ICaller? AddSender(CallFrame frame, IActorRef? sender)
     {
         frame.IsForwarded = sender is AskSender or RemoteCaller { IsForwarded: true };
-        if (((sender as AskSender)?.HandOn() ?? sender) is ICaller caller)
+        var caller = ((sender as AskSender)?.HandOn() ?? sender) as ICaller;
+        if (caller is not null)
         {
             frame.Call = caller.Number;
+            frame.SetTimeLeft(caller.Left);
             frame.TraceParent = caller.TraceParent ?? "";
             frame.Sender = caller.IsLocal ? "" : $"{caller.Path.Address}";
         }
@@ -76,5 +81,7 @@ internal sealed class CallOutlet(CallNode node, CallPeers peers, IReadOnlySet<st
         {
             frame.Sender = sender.Path.ToSerializationFormatWithAddress(node.Self.Address);
         }
+
+        return caller;
     }
 }

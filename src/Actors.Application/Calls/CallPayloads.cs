@@ -15,6 +15,8 @@ internal sealed class CallPayloads(ExtendedActorSystem system)
     private readonly long _maxBytes = (system.Settings.Config.GetByteSize(MessageCheck.FrameSize) ?? 0)
         - DetourBytes - (2 * system.Name.Length) - (system.Provider.DefaultAddress.Host?.Length ?? 0);
 
+    public int MaxBytes => (int)Math.Clamp(_maxBytes, 0, int.MaxValue);
+
     public static (int Serializer, string Manifest, byte[] Payload) Serialize(ExtendedActorSystem system, object? message)
     {
         var serializer = system.Serialization.FindSerializerFor(message);

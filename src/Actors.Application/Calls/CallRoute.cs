@@ -1,4 +1,6 @@
+using Actors.Flow;
 using Actors.Hosting.Connections;
+using Actors.Persistence;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport;
@@ -8,7 +10,7 @@ namespace Actors.Calls;
 /// <summary>The way of frames to one other process: a connection while there is one, otherwise a detour by Akka.Remote.</summary>
 /// <remarks>No request is sent twice. A new connection takes requests only when the detour is drained.</remarks>
 /// <param name="gone">Cancelled when the process is no member any more.</param>
-internal sealed class CallRoute(CallNode node, Address address, CancellationToken gone)
+internal sealed class CallRoute(CallNode node, Address address, CancellationToken gone) : IFlowOutput
 {
     private const int FailuresBeforeWarning = 30;
     private const int BytesPerBarrier = 1 << 20;
@@ -18,12 +20,14 @@ internal sealed class CallRoute(CallNode node, Address address, CancellationToke
     private readonly Lock _lock = new();
     private readonly Lock _barrierLock = new();
     private readonly List<CallFrame> _held = [];        // while the detour drains
+    private readonly UnsentReplies _replies = new();
     private volatile CallConnection? _connection;
+    private volatile FlowControl? _flow;
     private TaskCompletionSource? _barrier;
     private bool _isConnecting;
     private bool _isDraining;
     private bool _isConfirming;
-    private long _detourBytes;                          // of the requests that may still wait in Akka.Remote
+    private long _detourBytes;                          // of the frames that may still wait in Akka.Remote
     private long _lastRequest;
     private long _lastPassed;
     private int _failures;
@@ -32,40 +36,63 @@ internal sealed class CallRoute(CallNode node, Address address, CancellationToke
 
     public bool IsDirect => _connection is not null;
 
+    public string WhyFull => field ??= $"the queue to {address} is full: send fewer calls at a time";
+
+    private long WaitingBytes => (_connection?.WaitingBytes ?? 0) + Interlocked.Read(ref _detourBytes);
+
+    private bool IsFull => WaitingBytes > StreamAssociation.MaxWaitingBytes;
+
+    /// <summary>Use it under the lock.</summary>
+    private FlowControl Flow => _flow ??= NewFlow();
+
     private IActorRef Detours => field ??= node.System.Provider.ResolveActorRef(CallNode.DetoursAt(address));
 
     private IActorRef OwnDetours => field ??= node.System.Provider.ResolveActorRef(CallNode.DetoursAt(node.Self.Address));
 
-    /// <summary>False when the queue is full. Only a call is refused then: the sender of a <c>Tell</c> would never learn of it.</summary>
-    public bool TrySendRequest(CallFrame frame)
+    /// <summary>False when the queue is full. A <c>Tell</c> has a bound of its own, because its sender gets no refusal.</summary>
+    /// <param name="call">Null for a message that cannot wait for credit.</param>
+    public bool TrySendRequest(CallFrame frame, IOpenCall? call)
     {
+        var isRefused = frame.Call == 0 ? node.Tells.Drops(WaitingBytes, frame.Region) : IsFull;
+        if (isRefused)
+            return false;
         lock (_lock)
         {
-            var isFull = _connection is { IsFull: true } || _detourBytes > StreamAssociation.MaxWaitingBytes;
-            if (isFull && frame.Call != 0)
-                return false;
-            SendInOrder(frame);
-            _lastRequest = frame.Sequence;
-            if (_connection is null)
-                CountDetour(frame.MaxLength);
+            if (call is not null)
+                return Flow.Send(frame, call, call.IsNested ? Waiting.Never : Waiting.OrIsRefused) is not null;
+            Flow.Flush(before: frame);
+            SendRequest(frame);
             return true;
         }
     }
 
     /// <summary>Answers need no order, and take no lock: Akka.Remote may run its reader on a thread that sends a request.</summary>
-    public void SendAnswer(CallFrame frame) => Write(frame);
+    public void SendAnswer(CallFrame frame)
+    {
+        _replies.Bound(frame, node.Payloads, IsFull);
+        Write(frame);
+        if (_connection is null)
+            CountDetour(frame.MaxLength);
+    }
 
     /// <summary>Completes when no request that was sent so far can still reach a region.</summary>
-    public async Task FlushAsync()
+    public Task FlushAsync()
     {
-        var last = Interlocked.Read(ref _lastRequest);
-        while (Interlocked.Read(ref _lastPassed) < last && !gone.IsCancellationRequested)
-        {
-            lock (_lock)
-                SendInOrder(NewBarrier());
-            await PassedAsync(last).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        lock (_lock)
+            Flow.FlushAll();
+        return ConfirmUpToAsync(Interlocked.Read(ref _lastRequest));
     }
+
+    /// <inheritdoc cref="FlowControl.Grant"/>
+    public void Grant(long credit) => _flow?.Grant(credit);
+
+    bool IFlowOutput.Write(CallFrame frame)
+    {
+        SendRequest(frame);
+        return true;
+    }
+
+    void IFlowOutput.Refuse(IOpenCall call, CallRefusal refusal) => call.Tell(refusal, ActorRefs.NoSender);
 
     public void OnBarrierPassed(long sequence)
     {
@@ -77,23 +104,50 @@ internal sealed class CallRoute(CallNode node, Address address, CancellationToke
         }
     }
 
+    private FlowControl NewFlow()
+    {
+        var flow = new FlowControl(_lock, this, new ReplySizes(node.Payloads.MaxBytes), TimeProvider.System, WhyFull);
+        gone.UnsafeRegister(
+            _ =>
+            {
+                lock (_lock)
+                    flow.RefuseAll(new CallRefusal($"{address} has left the cluster"));
+            },
+            state: null);
+        return flow;
+    }
+
+    private void SendRequest(CallFrame frame)
+    {
+        SendInOrder(frame);
+        _lastRequest = frame.Sequence;
+        if (_connection is null)
+            CountDetour(frame.MaxLength);
+    }
+
     // Akka.Remote does not tell the length of its queue, so barriers confirm what has left it.
     private void CountDetour(long bytes)
     {
-        _detourBytes += bytes;
-        if (_isConfirming || _detourBytes < BytesPerBarrier)
-            return;
-        _isConfirming = true;
-        _ = ConfirmAsync(_detourBytes);
+        if (Interlocked.Add(ref _detourBytes, bytes) >= BytesPerBarrier && !Interlocked.Exchange(ref _isConfirming, true))
+            ThreadPool.UnsafeQueueUserWorkItem(route => _ = route.ConfirmDetourAsync(), this, preferLocal: false);
     }
 
-    private async Task ConfirmAsync(long bytes)
+    private async Task ConfirmDetourAsync()
     {
-        await FlushAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        lock (_lock)
+        var bytes = Interlocked.Read(ref _detourBytes);
+        await ConfirmUpToAsync(node.NextSequence()).ConfigureAwait(false);
+        Interlocked.Add(ref _detourBytes, -bytes);
+        Volatile.Write(ref _isConfirming, false);
+        CountDetour(bytes: 0);
+    }
+
+    private async Task ConfirmUpToAsync(long sequence)
+    {
+        while (Interlocked.Read(ref _lastPassed) < sequence && !gone.IsCancellationRequested)
         {
-            _isConfirming = false;
-            CountDetour(-bytes);
+            lock (_lock)
+                SendInOrder(NewBarrier());
+            await PassedAsync(sequence).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

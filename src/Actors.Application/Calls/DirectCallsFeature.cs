@@ -1,3 +1,4 @@
+using Actors.Flow;
 using Actors.Hosting;
 using Actors.Hosting.Connections;
 using Actors.Wire;
@@ -15,6 +16,8 @@ internal sealed class DirectCallsFeature(IEnumerable<string> entities) : NodeFea
 {
     /// <summary>Null before the start, and when this node can only receive direct calls.</summary>
     public CallPeers? Peers { get; private set; }
+
+    public UnroutedCalls Unrouted { get; } = new(UnroutedCalls.DefaultMaxBytes);
 
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Replication, Start)];
 

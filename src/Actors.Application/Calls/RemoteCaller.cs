@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Actors.Persistence;
 using Akka.Actor;
 using Akka.Dispatch.SysMsg;
@@ -7,7 +8,17 @@ namespace Actors.Calls;
 /// <summary>The sender of a call from another node. It gets a path only when somebody asks for that.</summary>
 internal sealed class RemoteCaller(CallNode node, CallRoute route, CallFrame request) : MinimalActorRef, ICaller
 {
+    private readonly long _arrival = Stopwatch.GetTimestamp();
+
     public long Number { get; } = request.Call;
+
+    public TimeSpan Timeout { get; } = request.Timeout is > 0 and < int.MaxValue
+        ? TimeSpan.FromMilliseconds(request.Timeout)
+        : TimeSpan.MaxValue;
+
+    public TimeSpan Left => Timeout - Stopwatch.GetElapsedTime(_arrival);
+
+    public bool IsWaiting => Left > TimeSpan.Zero;
 
     public string? TraceParent { get; } = request.TraceParent is "" ? null : request.TraceParent;
 
@@ -26,7 +37,7 @@ internal sealed class RemoteCaller(CallNode node, CallRoute route, CallFrame req
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        var frame = new CallFrame { Kind = FrameKind.Reply, Call = Number, IsForwarded = IsForwarded };
+        var frame = new CallFrame { Kind = FrameKind.Reply, Call = Number, IsForwarded = IsForwarded, Credit = node.Credit.Current };
         node.Payloads.WriteAnswer(frame, message, route.Address);
         route.SendAnswer(frame);
     }

@@ -73,6 +73,12 @@ internal sealed class DurableCall<TReply>(CallTable table, MessageCheck check, s
         }
     }
 
+    protected override void OnAttemptRefused()
+    {
+        lock (_lock)
+            _attempts--;
+    }
+
     private ShardingEnvelope? Repetition(List<string>? callers)
     {
         lock (_lock)

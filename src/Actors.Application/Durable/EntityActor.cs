@@ -1,4 +1,3 @@
-using Actors.Persistence;
 using Akka.Actor;
 using Akka.Event;
 
@@ -13,6 +12,8 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
     private bool _isStepDue;
 
     public IStash Stash { get; set; } = null!;
+
+    public EntityAdmission Admission { get; } = new(entity.Name, entity.Host.System.Scheduler);
 
     /// <summary>True while a task uses the entity.</summary>
     public bool IsBusy { get; private set; }
@@ -38,8 +39,12 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
             case InboxStep:
                 Follow(message, StepAsync());
                 break;
+            case EntityRequest request when !Admission.TryStart(request, Sender):
+                Stash.Unstash();
+                PlanStep();
+                break;
             case not null:
-                Follow(message, _requests.RunAsync(message, (Sender as ITracedSender)?.TraceParent));
+                Follow(message, _requests.RunAsync(message, Sender));
                 break;
         }
     }

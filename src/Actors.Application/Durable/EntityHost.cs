@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.Serialization;
 using Actors.Backups;
+using Actors.Flow;
 using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
@@ -32,7 +32,6 @@ internal sealed record HostedClass(string Name, EntityClass Class)
 }
 
 /// <summary>What all instances of <see cref="Entity{TState}"/> in one actor system share.</summary>
-[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "It has no wait handle.")]
 internal sealed class EntityHost : IExtension
 {
     public const string JournalSetting = "akka.persistence.journal.plugin";
@@ -55,7 +54,8 @@ internal sealed class EntityHost : IExtension
         Messages = new MessageCodec(system);
         Stored = new PayloadCodec(system, new PluginSettings(config).SerializerOf(plugin, config.GetConfig(plugin)));
         _events = new EventDecoder(system, plugin);
-        Recoveries = new SemaphoreSlim(system.Settings.Config.GetInt("akka.persistence.max-concurrent-recoveries"));
+        Recoveries = new Recoveries(system.Settings.Config.GetInt("akka.persistence.max-concurrent-recoveries"), system.Scheduler);
+        NodeCredit.Of(system).HasRecoveryBacklog = () => Recoveries.HasBacklog;
         ChecksStates = new MessageCheck(system).IsOnSingleNode || !NodePlatform.Of(system).HasSockets;
         Log = Logging.GetLogger(system, typeof(EntityRef));
         _adapters = persistence.AdaptersFor(ImportFeature.OwnerOfAdapters(system, plugin));
@@ -78,7 +78,7 @@ internal sealed class EntityHost : IExtension
 
     public StateJson Json { get; }
 
-    public SemaphoreSlim Recoveries { get; }
+    public Recoveries Recoveries { get; }
 
     /// <summary>True in tests and in development, where the checks of each turn are worth their time.</summary>
     public bool ChecksStates { get; }

@@ -3,6 +3,7 @@ using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Akka.Actor;
 using Akka.Event;
 
 namespace Actors.Durable;
@@ -10,14 +11,17 @@ namespace Actors.Durable;
 /// <summary>Answers the requests of one entity, so that each counts once. The README has the rules.</summary>
 internal sealed class RequestRunner(StoredEntity entity)
 {
+    private const string TooManyRecoveries = "too many entities of its node wait for their recovery: call fewer new ones at a time";
+
     /// <summary>The caller of a slower handler may have repeated. Without a receipt, it would wait for a second run.</summary>
     private static readonly TimeSpan SlowHandler = TimeSpan.FromMilliseconds(900);
 
     /// <summary>Never throws. Null when the entity had missed a commit, so that the request must run again.</summary>
     /// <param name="message">An <see cref="EntityRequest"/>, or the plain message of a <c>Tell</c> or of an older caller.</param>
-    public async ValueTask<EntityAnswer?> RunAsync(object message, string? traceParent)
+    public async ValueTask<EntityAnswer?> RunAsync(object message, IActorRef sender)
     {
         var call = message as EntityRequest;
+        var traceParent = (sender as ITracedSender)?.TraceParent;
         TurnMeter? meter = null;
         EntityAnswer? answer;
         try
@@ -25,7 +29,10 @@ internal sealed class RequestRunner(StoredEntity entity)
             var sent = call is null ? message : entity.Host.Messages.Read(call.Payload)!;
             var request = entity.Hosted.Class.Accept(sent, entity.Host.Upgrades);
             meter = new TurnMeter(entity.Hosted.Name, request, TraceOf(call?.TraceParent ?? traceParent));
-            answer = await AnswerAsync(sent, request, call, meter.Value).ConfigureAwait(false);
+            var isLoaded = entity.IsLoaded || await entity.TryLoadAsync(RefusableCaller(call, sender)).ConfigureAwait(false);
+            answer = isLoaded
+                ? await AnswerAsync(sent, request, call, meter.Value).ConfigureAwait(false)
+                : EntityAnswer.Of(Outcome.Overloaded, TooManyRecoveries);
         }
         catch (OperationFailedException e)
         {
@@ -41,6 +48,10 @@ internal sealed class RequestRunner(StoredEntity entity)
         meter?.End(answer?.Kind ?? AnswerKind.Retry);
         return answer;
     }
+
+    /// <summary>Null for the ask of a handler, whose work is under way.</summary>
+    private static ICaller? RefusableCaller(EntityRequest? call, IActorRef sender) =>
+        call is { Callers: null } ? (sender as AskSender)?.Caller : null;
 
     private static StoredTrace TraceOf(string? traceParent) =>
         ActivityContext.TryParse(traceParent, traceState: null, isRemote: true, out var span) ? new StoredTrace(span) : default;
@@ -72,8 +83,6 @@ internal sealed class RequestRunner(StoredEntity entity)
     /// <param name="request">What the upgrades have made of <paramref name="sent"/>; usually the same object.</param>
     private async ValueTask<EntityAnswer?> AnswerAsync(object sent, object request, EntityRequest? call, TurnMeter meter)
     {
-        if (!entity.IsLoaded)
-            await entity.LoadAsync().ConfigureAwait(false);
         var canonicalAsSent = await CanonicalFingerprintAsync(sent, call).ConfigureAwait(false);
         var isUpgraded = canonicalAsSent is not null && !ReferenceEquals(sent, request);
         var canonical = isUpgraded ? entity.Host.Messages.CanonicalFingerprintOf(request) : canonicalAsSent;

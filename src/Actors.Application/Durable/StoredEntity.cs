@@ -49,16 +49,21 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
     public EntityHead Head { get; private set; } = EntityHead.None;
 
     /// <exception cref="OperationFailedException">The journal does not answer. Any other exception is of the data or the class.</exception>
-    public async Task LoadAsync()
+    public Task LoadAsync() => TryLoadAsync(caller: null);
+
+    /// <summary>As <see cref="LoadAsync"/>. False when too many entities wait for their recovery, or the caller has gone.</summary>
+    public async Task<bool> TryLoadAsync(ICaller? caller)
     {
-        await host.Recoveries.WaitAsync().ConfigureAwait(false);
+        if (!await host.Recoveries.TryEnterAsync(caller).ConfigureAwait(false))
+            return false;
         try
         {
             await RecoverAsync().ConfigureAwait(false);
+            return true;
         }
         finally
         {
-            host.Recoveries.Release();
+            host.Recoveries.Leave();
         }
     }
 

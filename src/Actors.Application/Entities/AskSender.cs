@@ -23,6 +23,9 @@ internal sealed class AskSender(IActorRef asker, object request, EntityQueue own
 
     public string? TraceParent => (Target as ITracedSender)?.TraceParent;
 
+    /// <summary>Null for Akka's own ask, and for a forwarded one.</summary>
+    public ICaller? Caller => Target as ICaller;
+
     public EntityQueue Owner => owner;
 
     public TimeSpan Arrival => arrival;
@@ -58,6 +61,6 @@ internal sealed class AskSender(IActorRef asker, object request, EntityQueue own
     protected override void TellInternal(object message, IActorRef sender)
     {
         _openRequest = null;
-        Target.Tell(owner.Replies.Translate(message, isRemote: !Target.IsLocal), sender);
+        Target.Tell(message is CallRefusal ? message : owner.Replies.Translate(message, isRemote: !Target.IsLocal), sender);
     }
 }

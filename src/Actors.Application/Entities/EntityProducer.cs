@@ -54,6 +54,7 @@ internal sealed class EntityProducer<TEntity>(IServiceProvider services, EntityT
         var mailbox = cell.Mailbox!;
         var queue = new EntityQueue(mailbox.MessageQueue, cell.Self, type, id);
         MailboxQueues.Replace(mailbox, queue);
+        type.Passivator?.Add(queue);
         return queue;
     }
 }

@@ -1,6 +1,8 @@
 using Actors.Durable;
 using Actors.Persistence;
 using Akka.Actor;
+using Akka.Actor.Internal;
+using Akka.Cluster.Sharding;
 using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
 using Akka.Event;
@@ -10,10 +12,11 @@ namespace Actors;
 /// <summary>Stands between an entity's mailbox and its actor. It takes the stop message, and gives each ask its own sender.</summary>
 /// <remarks>The dispatcher takes a message only when the one before is done, so the queue may look at the actor then.</remarks>
 internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityType type, string id)
-    : IMessageQueue, IQueueWrapper, IUnboundedDequeBasedMessageQueueSemantics
+    : IMessageQueue, IQueueWrapper, IPassivatable, IUnboundedDequeBasedMessageQueueSemantics
 {
     private readonly OpenAsks _asks = new();
     private GracefulStop? _stop;
+    private long _lastUse = type.Scheduler.MonotonicClock.Ticks;
 
     /// <summary>Such as <c>Cart 'ann'</c>.</summary>
     public string Entity => type.NameOf(id);
@@ -35,12 +38,35 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
 
     public int Count => inner.Count;
 
+    public TimeSpan LastUse => TimeSpan.FromTicks(Volatile.Read(ref _lastUse));
+
+    public TimeSpan? IdleTime => type.IdleTime;
+
+    /// <summary>An ordinary actor would lose its timers.</summary>
+    public bool CanGiveWay => Actor is EntityActor { IsBusy: false } && !HasMessages;
+
+    private IActorRef Shard => ((IInternalActorRef)self).Parent;
+
     private TimeSpan Now => type.Scheduler.MonotonicClock;
 
     /// <summary>Null for an actor that is no entity.</summary>
     public static EntityQueue? Of(ActorCell? actor) => MailboxQueues.Find<EntityQueue>(actor?.Mailbox);
 
-    public void Enqueue(IActorRef receiver, Envelope envelope) => inner.Enqueue(receiver, envelope);
+    // The application's own stop message is only for its idle time.
+    public void Passivate()
+    {
+        var isExpired = Now - LastUse > IdleTime;
+        Shard.Tell(new Passivate(isExpired ? type.StopMessage : StopEntity.Request), self);
+    }
+
+    public void Enqueue(IActorRef receiver, Envelope envelope)
+    {
+        if (ReferenceEquals(InternalCurrentActorCellKeeper.Current?.Self, Shard))
+            Volatile.Write(ref _lastUse, Now.Ticks);
+        NoteRouted(envelope);
+        if (Actor is not EntityActor entity || entity.Admission.TryAdmit(envelope))
+            inner.Enqueue(receiver, envelope);
+    }
 
     public void EnqueueFirst(Envelope envelope) => ((IDequeBasedMessageQueueSemantics)inner).EnqueueFirst(envelope);
 
@@ -83,15 +109,19 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
             dropped.Add(WithAskSender(envelope, reachesActor: false));
 
         Actor = null;
+        type.Passivator?.Remove(this);
         Failures.OfStop([.. dropped.Select(envelope => envelope.Sender).OfType<AskSender>()]);
         dropped.ForEach(envelope => deadletters.Enqueue(owner, envelope));
     }
+
+    private static void NoteRouted(Envelope envelope) => (envelope.Sender as IOpenCall)?.Ticket?.OnAnswer(replyBytes: null);
 
     private Envelope WithAskSender(Envelope envelope, bool reachesActor)
     {
         var isKnown = envelope.Sender is AskSender known && known.Owner == this;
         if (isKnown || !AskSender.IsAsk(envelope.Sender) || envelope.Message is IAutoReceivedMessage)
             return envelope;
+        NoteRouted(envelope);       // the first messages come before this queue
         var ask = new AskSender(envelope.Sender, envelope.Message, this, Now) { HasReachedActor = reachesActor };
         _asks.Add(ask);
         return new Envelope(envelope.Message, ask);

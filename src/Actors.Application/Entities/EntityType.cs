@@ -15,6 +15,14 @@ internal sealed class EntityType(ExtendedActorSystem system, string className)
 
     public TimeSpan HandOffTime { get; } = system.Settings.Config.GetTimeSpan("akka.cluster.sharding.handoff-timeout");
 
+    /// <summary>Null when Akka's shards passivate the entities, or nobody does.</summary>
+    public Passivator? Passivator { get; init; }
+
+    /// <inheritdoc cref="IPassivatable.IdleTime"/>
+    public TimeSpan? IdleTime { get; init; }
+
+    public object StopMessage { get; init; } = StopEntity.Request;
+
     public static string NameOf(string className, string id) => $"{className} '{id.ReplaceLineEndings(" ")}'";
 
     public string NameOf(string id) => NameOf(className, id);

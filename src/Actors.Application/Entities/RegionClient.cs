@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Text;
 using Actors.Calls;
 using Actors.Durable;
+using Actors.Flow;
 using Actors.Gateways;
 using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
@@ -9,6 +10,7 @@ using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Projections;
 using Akka.Actor;
+using Akka.Actor.Internal;
 using Akka.Cluster.Sharding;
 using Akka.Event;
 using Akka.Hosting;
@@ -26,12 +28,15 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
     private readonly MessageCheck _check = new(system);
     private readonly EntityClass? _durable = EntityClass.Find(type);
     private readonly Upgrades _upgrades = Upgrades.Of(system);
+    private readonly DirectCallsFeature? _direct = NodePlan.Of(system).Find<DirectCallsFeature>();
     private readonly string _entity = type.Name;
     private readonly Type? _idType = IdTypes.Of(type);
 
     public TimeSpan DefaultTimeout { get; } = TimeoutOf(system);
 
     public IActorRef Region => region.IsCompletedSuccessfully ? region.Result : throw NotStarted();
+
+    private static bool IsInEntity => EntityTurn.Current is not null || InternalCurrentActorCellKeeper.Current is not null;
 
     private CallTable Calls => field ??= CallTable.Of(system);
 
@@ -109,8 +114,12 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
                 timeout = Timeout.InfiniteTimeSpan;     // as with Akka's Ask
             if (timeout != Timeout.InfiniteTimeSpan)
                 ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
+            var unrouted = _direct is { Peers: not null } && !IsInEntity ? _direct.Unrouted : null;
+            if (unrouted is { IsFull: true })
+                return Task.FromException<TReply>(Overload());
             var isOrdinary = _durable is null && Gateway is null;       // a gateway says which kind it has
             var call = isOrdinary ? OrdinaryCall<TReply>(id, request, mode) : DurableCall<TReply>(id, request, mode);
+            unrouted?.Add(call, (((ShardingEnvelope)call.Request).Message as EntityRequest)?.Payload.Length ?? 0);
             return call.RunAsync(timeout, cancellation);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
@@ -118,6 +127,8 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
             return Task.FromException<TReply>(e);
         }
     }
+
+    private static EntityFailedException Overload() => new(UnroutedCalls.WhyFull, isTransient: true) { HasChangedNothing = true };
 
     private async Task<TReply> AskAfterStartAsync<TReply>(string id, object request, AskMode mode, TimeSpan timeout, CancellationToken stop)
     {
@@ -145,7 +156,13 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
         if (!string.IsNullOrEmpty(mode.Token))
             throw new NotSupportedException($"{_entity} is an ordinary actor, and takes no token: derive it from Entity<TState>");
         EntityTurn.Current?.Origin?.NoteAsk();
-        return new(Calls, _check, _entity) { Recipient = Region, Request = Envelope(id, request), Repeats = mode.MayArriveTwice };
+        return new(Calls, _check, _entity)
+        {
+            Recipient = Region,
+            Request = Envelope(id, request),
+            Repeats = mode.MayArriveTwice,
+            IsNested = IsInEntity,
+        };
     }
 
     private DurableCall<TReply> DurableCall<TReply>(string id, object request, AskMode mode)
@@ -177,6 +194,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
             Request = new ShardingEnvelope(id, first),
             Repeats = true,
             MayArriveTwice = mode.MayArriveTwice,
+            IsNested = IsInEntity,
             Origin = origin,
             Tokens = first.Alias is null ? null : origin!.Tokens,
         };

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using Actors.Calls;
 using Actors.Durable;
+using Actors.Flow;
 using Actors.Hosting.Clients;
 using Actors.Hosting.Connections;
 using Actors.Hosting.NamedTypes;
@@ -22,14 +23,21 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
 {
     private const string Full = "this client has too many open calls at one node: send fewer at a time";
 
+    /// <summary>With so many unsent bytes, new calls are refused. Beyond twice as many, not even the refusals are read.</summary>
+    private const int MaxUnsentBytes = UnsentReplies.MaxBytes;
+
+    private readonly NodeCredit _credit = NodeCredit.Of(system);
     private readonly OpenRequests _open = new();
     private readonly CallPayloads _payloads = new(system);
+    private readonly UnsentReplies _replies = new();
     private readonly CallTable _table = CallTable.Of(system);
     private volatile bool _isClosed;
 
     public bool IsClosed => _isClosed;
 
     public bool HasRequests => _open.HasCalls;
+
+    private long UnsentBytes => (connection as StreamAssociation)?.WaitingBytes ?? 0;
 
     public void Receive(ReadOnlyMemory<byte> frame)
     {
@@ -55,7 +63,7 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
     private async Task ServeAsync(CallFrame request, int bytes)
     {
         var answer = new CallFrame { Kind = FrameKind.Reply, Call = request.Call };
-        var open = _open.TryAdd(request, bytes);
+        var open = UnsentBytes > MaxUnsentBytes ? null : _open.TryAdd(request, bytes);
         object? reply;
         try
         {
@@ -77,7 +85,9 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
                 _open.Remove(open);
         }
 
+        answer.Credit = _credit.Current;
         _payloads.WriteAnswer(answer, reply);
+        _replies.Bound(answer, _payloads, isQueueFull: UnsentBytes > StreamAssociation.MaxWaitingBytes);
         Write(answer);
     }
 
@@ -117,6 +127,7 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
             Recipient = region,
             Request = new ShardingEnvelope(id, isTell ? new Identify(messageId: null) : message!),
             Repeats = false,
+            IsNested = isTell,      // a confirmation must not be refused after its Tell was sent
             TraceParent = request.TraceParent is "" ? null : request.TraceParent,
         };
         var reply = (await call.RunAsync(TimeoutOf(request), stop).ConfigureAwait(false)).Value;
@@ -148,13 +159,15 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
     // The client repeats its asks at another node then.
     private void Write(CallFrame frame)
     {
-        if (connection.Write(GatewayPort.Wrap(frame.Encode().Written)) || _isClosed)
+        var isUnread = UnsentBytes > 2 * MaxUnsentBytes;
+        if (_isClosed || (!isUnread && StreamAssociation.Enqueue(connection, GatewayPort.Wrap(frame.Encode().Written))))
             return;
         _isClosed = true;
-        if (connection is StreamAssociation { IsFull: true })
+        if (isUnread)
         {
             Logging.GetLogger(system, typeof(ClientSession)).Warning(
-                "the connection of a client is closed, because it reads its replies too slowly: let it ask for fewer bytes at a time");
+                "closed the connection of the client at {0}, because it sends calls and does not read their answers",
+                connection.RemoteAddress.Host);
         }
 
         connection.Disassociate("the client does not read its replies", NoLogger.Instance);

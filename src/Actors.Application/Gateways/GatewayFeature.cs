@@ -1,5 +1,6 @@
 using Actors.Clustering;
 using Actors.Contracts;
+using Actors.Flow;
 using Actors.Hosting;
 using Actors.Hosting.Clients;
 using Actors.Persistence;
@@ -92,6 +93,7 @@ internal sealed class GatewayFeature(ActorsBuilder declared) : NodeFeature
         lock (_lock)
         {
             _sessions.RemoveAll(session => session.IsClosed);
+            NodeCredit.Of(_system).Clients = _sessions.Count;
             var offer = _offer with { IsServing = CanServe, Removals = _offer.Removals + (_pollRemoval() ? 1 : 0) };
             offer.ContractsAt = Contracts.RecordedAt;
             if (offer is { IsServing: true, ClusterId: "" } && Identity is { } identity)

@@ -1,4 +1,5 @@
 using Actors.Calls;
+using Actors.Flow;
 using Actors.Hosting.Clients;
 using Actors.Hosting.Connections;
 using Actors.Persistence;
@@ -10,8 +11,10 @@ namespace Actors.Gateways;
 internal readonly record struct GatewayTarget(string Name, bool IsTopic = false);
 
 /// <summary>The client's end of the connection to one node. The router's lock guards its properties.</summary>
-internal sealed class GatewayLink : IGatewayEnd
+internal sealed class GatewayLink : IGatewayEnd, IFlowOutput
 {
+    public static readonly CallRefusal Full = new("the queue to a node is full: send fewer calls at a time", IsOverload: true);
+
     private const int LateTurns = 4;
 
     private readonly GatewayRouter _router;
@@ -22,7 +25,13 @@ internal sealed class GatewayLink : IGatewayEnd
         _router = router;
         _connection = connection;
         (connection as StreamAssociation)?.LateTurns = LateTurns;
+        Flow = router.NewFlow(this);
     }
+
+    public FlowControl Flow { get; }
+
+    /// <summary>Ended calls give their credit back, although their requests may still wait here.</summary>
+    public bool IsFull => _connection is StreamAssociation { IsFull: true };
 
     public GatewayOffer Offer { get; set; } = new();
 
@@ -30,15 +39,9 @@ internal sealed class GatewayLink : IGatewayEnd
 
     public bool Has(GatewayTarget target) => target.IsTopic ? Offer.Topics.Contains(target.Name) : Offer.Regions.ContainsKey(target.Name);
 
-    /// <summary>Null when the frame is on its way.</summary>
-    public CallRefusal? Write(CallFrame frame)
-    {
-        if (_connection.Write(GatewayPort.Wrap(frame.Encode().Written)))
-            return null;
-        return _connection is StreamAssociation { IsFull: true }
-            ? new CallRefusal("the queue to a node is full: send fewer calls at a time", IsOverload: true)
-            : new CallRefusal("the connection to a node has closed");
-    }
+    public bool Write(CallFrame frame) => StreamAssociation.Enqueue(_connection, GatewayPort.Wrap(frame.Encode().Written));
+
+    public void Refuse(IOpenCall call, CallRefusal refusal) => _router.OnRefused(call, refusal);
 
     public void Receive(ReadOnlyMemory<byte> frame)
     {

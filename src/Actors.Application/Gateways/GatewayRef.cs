@@ -1,5 +1,6 @@
 using System.Runtime.Serialization;
 using Actors.Calls;
+using Actors.Flow;
 using Actors.Persistence;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -53,6 +54,7 @@ internal sealed class GatewayRef(GatewayRouter router, GatewayTarget target, Gat
         {
             var frame = message is ShardingEnvelope ask ? FrameOf(FrameKind.Request, ask.EntityId, ask.Message) : (CallFrame)message;
             frame.Region = target.Name;
+            frame.ReplySlot = ReplySizes.SlotOf(frame, (message as ShardingEnvelope)?.Message);
             frame.Call = call.Number;
             frame.TraceParent = call.TraceParent ?? "";
             router.Send(target, frame, call, by);

@@ -2,9 +2,11 @@ using Actors.Calls;
 using Actors.Clustering;
 using Actors.Contracts;
 using Actors.Durable;
+using Actors.Flow;
 using Actors.Hosting;
 using Actors.Persistence;
 using Akka.Actor;
+using Akka.Event;
 
 namespace Actors.Gateways;
 
@@ -16,6 +18,8 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
     private readonly GatewayPool _pool = new(system.Name, NodePlan.Of(system).Find<ContractFeature>()!.MayCall);
     private readonly Dictionary<(GatewayTarget, string), Lane> _lanes = [];
     private readonly Dictionary<long, Attempt> _attempts = [];
+    private readonly TellLimit _tells = new(system.Settings.Config, Logging.GetLogger(system, typeof(EntityRef)));
+    private long _heldBytes;
 
     public CallPayloads Payloads { get; } = new(system);
 
@@ -24,6 +28,9 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
     public static GatewayRouter Of(ActorSystem system) => system.WithExtension<GatewayRouter, Id>();
 
     public void Start(ClientNode client) => _pool.Client = client;
+
+    public FlowControl NewFlow(GatewayLink link) =>
+        new(_lock, link, new ReplySizes(Payloads.MaxBytes), TimeProvider.System, GatewayLink.Full.Reason);
 
     public T Inspect<T>(Func<GatewayPool, T> read)
     {
@@ -85,16 +92,25 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
 
     public void OnAnswer(GatewayLink link, CallFrame frame)
     {
+        link.Flow.Grant(frame.Credit);
         lock (_lock)
         {
             if (_attempts.TryGetValue(frame.Call, out var attempt) && attempt.Link == link)
             {
                 _pool.HomesOf(attempt.Target)?.Note(attempt.Frame.Entity, link, frame.ShardCount);
+                attempt.Ticket?.OnAnswer(frame.ReplyBytes);
                 End(attempt, frame.Kind is FrameKind.Reply ? AttemptOutcome.Answered : AttemptOutcome.Refused);
             }
         }
 
         _table.Find(frame.Call, frame.IsForwarded)?.Tell(Payloads.ReadAnswer(frame), ActorRefs.NoSender);
+    }
+
+    /// <summary>For a call that has waited for credit. The caller has the lock.</summary>
+    public void OnRefused(IOpenCall call, CallRefusal refusal)
+    {
+        if (_attempts.TryGetValue(call.Number, out var attempt))
+            Answer(attempt, refusal);
     }
 
     public void OnOffer(GatewayLink link, GatewayOffer offer)
@@ -111,9 +127,12 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
     {
         lock (_lock)
         {
+            const string Why = "the connection to a node has ended";
             _pool.Remove(link);
             foreach (var attempt in _attempts.Values.Where(attempt => attempt.Link == link).ToList())
-                Answer(attempt, new Status.Failure(new EntityFailedException("the connection to a node has ended", isTransient: true)));
+                Answer(attempt, attempt.IsWritten ? Unknown() : new CallRefusal(Why));
+
+            static Status.Failure Unknown() => new(new EntityFailedException(Why, isTransient: true));
         }
     }
 
@@ -138,6 +157,14 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
 
     private void Enter(Attempt attempt)
     {
+        var isFull = _heldBytes > Backlog.DefaultMaxBytes && attempt.Frame.Kind is not FrameKind.Tell;
+        if (isFull && _pool.After(before: null, attempt.Target) is null)
+        {
+            Answer(attempt, new CallRefusal(_pool.WhyNoGatewayFor(attempt.Target), IsOverload: true));
+            return;
+        }
+
+        _heldBytes += attempt.Bytes;
         var key = (attempt.Target, attempt.Frame.Entity);
         if (!_lanes.TryGetValue(key, out var lane))
         {
@@ -166,6 +193,7 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
             if (isWanted && !TryFindGateway(lane))
                 break;
             lane.Held.RemoveFirst();
+            _heldBytes -= next.Bytes;
             if (isWanted)
                 Write(next, lane.Link!);
             else
@@ -189,12 +217,34 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
         attempt.Link = link;
         attempt.Meter?.EndWait();
         attempt.Lane?.Open += 1;
-        attempt.Frame.Timeout = (long)attempt.Call.Left.TotalMilliseconds;
-        if (attempt.Frame.Serializer == EntitySerializer.Id && !link.Offer.Regions[attempt.Target.Name])
-            Answer(attempt, EntityAnswer.Of(AnswerKind.NotAnEntity));
-        else if (link.Write(attempt.Frame) is { } refusal)
-            Answer(attempt, refusal);
+        if (AnswerInPlaceOf(link, attempt) is { } answer)
+        {
+            Answer(attempt, answer);
+            return;
+        }
+
+        // A topic has one fetch at a time. If that waited behind an overload, the listeners would get a gap.
+        var waiting = attempt.Frame.Kind switch
+        {
+            FrameKind.Fetch => Waiting.Never,
+            FrameKind.Tell => Waiting.Always,
+            _ => Waiting.OrIsRefused,
+        };
+        attempt.Ticket = link.Flow.Send(attempt.Frame, attempt.Call, waiting);
+        if (attempt.Ticket is null)
+            Answer(attempt, GatewayLink.Full);
     }
+
+    /// <summary>Usually null.</summary>
+    private object? AnswerInPlaceOf(GatewayLink link, Attempt attempt) => attempt.Frame switch
+    {
+        _ when link.IsClosed => new CallRefusal("the connection to a node has closed"),
+        { Serializer: EntitySerializer.Id } when !link.Offer.Regions[attempt.Target.Name] => EntityAnswer.Of(AnswerKind.NotAnEntity),
+
+        // The limit logs its drops, so the Tell ends as if it had arrived.
+        { Kind: FrameKind.Tell } => _tells.Drops(link.Flow.WaitingTellBytes, attempt.Target.Name) ? Akka.Done.Instance : null,
+        _ => link.IsFull ? GatewayLink.Full : null,
+    };
 
     private void Answer(Attempt attempt, object message)
     {
@@ -227,10 +277,16 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
 
         public CallFrame Frame { get; set; } = frame;
 
+        public int Bytes { get; } = frame.MaxLength + Backlog.Overhead;
+
         /// <summary>Null while it is held.</summary>
         public GatewayLink? Link { get; set; }
 
         public Lane? Lane { get; set; }
+
+        public Ticket? Ticket { get; set; }
+
+        public bool IsWritten => Ticket is { IsWritten: true };
 
         /// <summary>The gateways of the earlier attempts. Their late replies count, so they keep the call until it ends.</summary>
         public required GatewayLink[] Earlier { get; init; }
@@ -244,10 +300,11 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
             if (Link is null)
                 Meter?.EndWait();
             Meter?.End(outcome);
+            Ticket?.End();
             var holders = outcome switch
             {
-                AttemptOutcome.Repeated => [],
-                AttemptOutcome.Abandoned when Link is not null => [.. Earlier.Union([Link])],
+                AttemptOutcome.Repeated or AttemptOutcome.Refused => [],
+                AttemptOutcome.Abandoned when IsWritten => [.. Earlier.Union([Link!])],
                 _ => Earlier,
             };
             foreach (var holder in holders)

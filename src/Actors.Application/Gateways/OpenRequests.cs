@@ -1,16 +1,16 @@
 using Actors.Calls;
+using Actors.Flow;
 
 namespace Actors.Gateways;
 
 /// <summary>The requests of one client that a node has not answered yet. It bounds them, and lets the client cancel them.</summary>
 internal sealed class OpenRequests
 {
-    public const int MaxCount = 10_000;
-    public const int MaxBytes = 16 << 20;
+    /// <summary>A client with flow control stays below it. One of 0.4.0 may have 10,000 calls with 16 MiB.</summary>
+    private const int MaxBytes = 2 * FlowControl.MaxOpenBytes;
 
     /// <summary>By the client's number of the call, which its repetitions share.</summary>
     private readonly Dictionary<long, List<Request>> _open = [];
-    private int _count;
     private long _bytes;
 
     /// <summary>A client always waits for the messages of its topics, so fetches do not count.</summary>
@@ -23,18 +23,17 @@ internal sealed class OpenRequests
         }
     }
 
-    /// <summary>Null when the client is at a limit.</summary>
+    /// <summary>Null when the client is at its limit.</summary>
     public Request? TryAdd(CallFrame frame, int bytes)
     {
         lock (_open)
         {
-            if (_count == MaxCount || _bytes + bytes > MaxBytes)
+            if (_bytes > MaxBytes)
                 return null;
-            var request = new Request(frame.Call, frame.Kind, bytes, new CancellationTokenSource());
+            var request = new Request(frame.Call, frame.Kind, bytes + Backlog.Overhead, new CancellationTokenSource());
             _open.TryAdd(frame.Call, []);
             _open[frame.Call].Add(request);
-            _count++;
-            _bytes += bytes;
+            _bytes += request.Bytes;
             return request;
         }
     }
@@ -48,7 +47,6 @@ internal sealed class OpenRequests
                 return;
             if (requests.Count == 0)
                 _open.Remove(request.Call);
-            _count--;
             _bytes -= request.Bytes;
         }
     }

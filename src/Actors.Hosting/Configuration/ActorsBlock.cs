@@ -13,14 +13,14 @@ internal static class ActorsBlock
 {
     internal const string KeyValue = "key-value";
 
-    // Akka reads the dispatchers. WithReliableLinks reads the block links, the CDN the block edges, and entities pause-inboxes.
+    // Akka reads the dispatchers. WithReliableLinks reads the block links, the CDN the block edges, and entities their own keys.
     internal static readonly string[] Keys =
     [
         "cluster", "node", "data-directory", "memory", "nodes", "address", "seeds", "initial-nodes", "cluster-id",
         "tls", "insecure", "direct", "http", "telemetry", "client", "groups", "keyspaces", "zone", "regions", "region-delay", "tags",
         "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher",
         "read-dispatcher", "backup", "restore-from", "restore-backup", "restore-time", "restore-cluster", "restore-skip", "restore-map",
-        "call-timeout", "disk-reserve", "pause-inboxes", AkkaCheck.OverrideKey,
+        "call-timeout", "disk-reserve", "pause-inboxes", "max-waiting-tells", AkkaCheck.OverrideKey,
     ];
 
     internal static readonly string[] ClientKeys = ["request-timeout", "window", "max-queued", "min-retransmit"];

@@ -30,18 +30,17 @@ internal sealed class StreamAssociation : AssociationHandle
     /// <summary>While the thread pool is busy, a write goes to the end of its queue so many times, and takes more frames along.</summary>
     public int LateTurns { get; set; }
 
-    public bool IsFull => Interlocked.Read(ref _waitingBytes) > MaxWaitingBytes;
+    public long WaitingBytes => Interlocked.Read(ref _waitingBytes);
 
-    private bool IsWorthWaiting => ThreadPool.PendingWorkItemCount > 1 && Interlocked.Read(ref _waitingBytes) < BatchBytes;
+    public bool IsFull => WaitingBytes > MaxWaitingBytes;
+
+    private bool IsWorthWaiting => ThreadPool.PendingWorkItemCount > 1 && WaitingBytes < BatchBytes;
 
     public override bool Write(ByteString payload) => !IsFull && Enqueue(payload);
 
     /// <summary>Also takes a frame when the queue is full. False when the connection is closed.</summary>
-    public bool Enqueue(ByteString payload)
-    {
-        Interlocked.Add(ref _waitingBytes, payload.Length);
-        return _waiting.Writer.TryWrite(payload);
-    }
+    public static bool Enqueue(AssociationHandle connection, ByteString payload) =>
+        connection is StreamAssociation stream ? stream.Enqueue(payload) : connection.Write(payload);
 
     [Obsolete("Only Akka.Remote calls it.")]
     public override void Disassociate() => Close();
@@ -50,6 +49,12 @@ internal sealed class StreamAssociation : AssociationHandle
     {
         _waiting.Writer.TryComplete();
         _closing.TrySetResult();
+    }
+
+    private bool Enqueue(ByteString payload)
+    {
+        Interlocked.Add(ref _waitingBytes, payload.Length);
+        return _waiting.Writer.TryWrite(payload);
     }
 
     private async Task RunAsync(Stream stream, int maxFrameBytes)

@@ -8,8 +8,14 @@ namespace Actors.Persistence;
 /// <summary>A call in a <see cref="CallTable"/>.</summary>
 internal interface IOpenCall : ICaller
 {
-    /// <summary>The time until its timeout.</summary>
-    TimeSpan Left { get; }
+    /// <summary>True when an actor or a handler asks. Another call may wait for this one then.</summary>
+    bool IsNested { get; }
+
+    /// <summary>That of the latest attempt that has left this process, or waits for that.</summary>
+    ICallTicket? Ticket { get; }
+
+    /// <summary>Ends the ticket of the attempt before. The new one ends with the call at the latest.</summary>
+    void Hold(ICallTicket ticket);
 
     /// <summary>An entity may have had the request, and passed its sender on. A refusal then does not mean "not applied".</summary>
     void NoteForwarding();

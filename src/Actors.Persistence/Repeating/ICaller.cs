@@ -13,6 +13,29 @@ internal interface ITracedSender
 internal interface ICaller : IInternalActorRef, ITracedSender
 {
     long Number { get; }
+
+    /// <summary>How long the caller waits in all. <see cref="TimeSpan.MaxValue"/> for no end, or an unknown one.</summary>
+    TimeSpan Timeout { get; }
+
+    /// <summary>The time until its timeout.</summary>
+    TimeSpan Left { get; }
+
+    /// <summary>False when no answer can count any more.</summary>
+    bool IsWaiting { get; }
+}
+
+/// <summary>The place of a call's attempt in the flow control of a connection. Thread-safe.</summary>
+internal interface ICallTicket
+{
+    /// <summary>True while the attempt waits for credit, and for a moment after that. Its silence means nothing then.</summary>
+    bool DelaysRepetition { get; }
+
+    /// <summary>Ends it, unless the attempt still waits for credit.</summary>
+    /// <param name="replyBytes">Null without a reply.</param>
+    void OnAnswer(int? replyBytes);
+
+    /// <summary>Gives the place back.</summary>
+    void End();
 }
 
 /// <summary>A recipient that may keep a request in this process for a while. A request that waits there is not repeated.</summary>

@@ -17,9 +17,11 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
     private volatile bool _wasRepeated;
     private volatile bool _isForwarded;
     private volatile bool _hasEnded;
+    private ICallTicket? _ticket;
     private CancellationTokenRegistration _cancellation;
     private TimeSpan _timeout;
     private bool _isWithRepeater;
+    private int _unrefusedAttempts = 1;
     private int _backoff = 1;
     private int _reviewsUntilRepeat;
 
@@ -49,7 +51,15 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
 
     public override ActorPath Path => field ??= CallTable.PathOf(_table.Path.Address, Number);
 
+    TimeSpan ICaller.Timeout => _timeout;
+
     public TimeSpan Left => _timeout - Age;
+
+    public bool IsWaiting => !_hasEnded;
+
+    public bool IsNested { get; init; }
+
+    public ICallTicket? Ticket => Volatile.Read(ref _ticket);
 
     protected bool IsForwarded => _isForwarded;
 
@@ -73,6 +83,13 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
     }
 
     public void NoteForwarding() => _isForwarded = true;
+
+    public void Hold(ICallTicket ticket)
+    {
+        Interlocked.Exchange(ref _ticket, ticket)?.End();
+        if (_hasEnded)
+            ticket.End();
+    }
 
     public void Review(AskRepeater repeater)
     {
@@ -123,7 +140,7 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
             _lastFailure = transient.Message;
         else if (FailureIn(message) is { } failure)
             Fail(failure);
-        else if (End())
+        else if (End(isAnswered: true))
             _reply.TrySetResult(message is T reply ? reply : default!);
         else if (message is not null && !_reply.Task.IsCanceled)
             Provider.DeadLetters.Tell(message, this);
@@ -138,13 +155,33 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
         Interlocked.CompareExchange(ref _reviewsUntilRepeat, _backoff, 0);
     }
 
+    /// <summary>A full queue has refused one attempt.</summary>
+    protected virtual void OnAttemptRefused()
+    {
+    }
+
     private void OnRefusal(CallRefusal refusal)
     {
-        if (!Repeats || refusal.IsOverload)
+        if (!Repeats)
             Fail(Refused(refusal.Reason));
+        else if (refusal.IsOverload)
+            OnOverload(refusal.Reason);
         else
             RepeatSoon(refusal.Reason);
     }
+
+    // While another attempt may still be answered, an overload does not end the call.
+    private void OnOverload(string reason)
+    {
+        OnAttemptRefused();
+        _lastFailure = reason;
+        Interlocked.Decrement(ref _unrefusedAttempts);
+        if (TryStopRepeating())
+            Fail(Refused(reason), isOfAllAttempts: true);
+    }
+
+    /// <summary>False while an attempt is not refused.</summary>
+    private bool TryStopRepeating() => Interlocked.CompareExchange(ref _unrefusedAttempts, int.MinValue / 2, 0) == 0;
 
     private EntityFailedException Refused(string reason) => new(reason, isTransient: true) { HasChangedNothing = !_isForwarded };
 
@@ -157,34 +194,37 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
     /// <param name="isOfAllAttempts">True when no other attempt can have another outcome.</param>
     protected void Fail(Exception failure, bool isOfAllAttempts = false)
     {
-        if (End())
+        if (End(isAnswered: false))
             _reply.TrySetException(_wasRepeated && !isOfAllAttempts ? failure.With(FailureMark.MayBeApplied) : failure);
     }
 
     private void Cancel(CancellationToken token)
     {
-        if (!End())
+        if (!End(isAnswered: false))
             return;
         (Recipient as ICallBuffer)?.Forget(Number);
         _reply.TrySetCanceled(token);
     }
 
     /// <summary>True for the first of the reply, a failure and the cancellation.</summary>
-    private bool End()
+    /// <param name="isAnswered">Refusals earn no repetitions, because an overload has many of them.</param>
+    private bool End(bool isAnswered)
     {
         _hasEnded = true;
+        Interlocked.Exchange(ref _ticket, null)?.End();
         _cancellation.Unregister();
-        return _table.Remove(this, earnsBudget: Repeats && !_isWithRepeater);
+        return _table.Remove(this, earnsBudget: isAnswered && Repeats && !_isWithRepeater);
     }
 
     // A repetition that is sent after a refusal could count, although the caller hears that nothing was applied.
     private void Repeat()
     {
-        if (Recipient is ICallBuffer buffer && buffer.Holds(Number))
+        var isHeld = Ticket is { DelaysRepetition: true } || (Recipient is ICallBuffer buffer && buffer.Holds(Number));
+        if (isHeld)
             return;
         _wasRepeated = true;
-        Interlocked.MemoryBarrier();
-        if (!_hasEnded && NextAttempt() is { } attempt)
+        var mayRepeat = Interlocked.Increment(ref _unrefusedAttempts) > 0 && !_hasEnded;
+        if (mayRepeat && NextAttempt() is { } attempt)
             Recipient.Tell(attempt, this);
     }
 }

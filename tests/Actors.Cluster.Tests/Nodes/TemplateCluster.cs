@@ -22,6 +22,9 @@ internal sealed class TemplateCluster(string settings) : IDisposable
     /// <summary>The numbers of the processes that get only the seeds.</summary>
     public IReadOnlyList<int> ThinClients { get; init; } = [];
 
+    /// <summary>A command that runs the next processes, with its arguments.</summary>
+    public IReadOnlyList<string> Launcher { get; set; } = [];
+
     public string Logs => string.Join('\n', _nodes.SelectMany(node => node.Value.Log.Split('\n').Select(line => $"n{node.Key} {line}")));
 
     public async Task StartAsync(string program, params int[] nodes)
@@ -35,7 +38,8 @@ internal sealed class TemplateCluster(string settings) : IDisposable
     public LoggedProcess Launch(string program, int node)
     {
         var process = _nodes.GetValueOrDefault(node) ?? Configure(node);
-        process.CommandLine = [NodeProgram.DotNet, "exec", program, .. Arguments, "--contentRoot", Path.GetDirectoryName(program)!];
+        var root = Path.GetDirectoryName(program)!;
+        process.CommandLine = [.. Launcher, NodeProgram.DotNet, "exec", program, .. Arguments, "--contentRoot", root];
         process.Start();
         return process;
     }

@@ -48,7 +48,18 @@ internal static class ReleasedCommit
     public static async Task<IReadOnlyList<string>> BuildCountingAsync(string commit)
     {
         var assemblies = (await BuildAsync(commit)).Folder;
-        var code = ManualPage.Read("tests/Actors.Cluster.Tests/Released/CountingProgram.cs");
+        var program = await BuildAgainstAsync(commit, assemblies, typeof(CountingProgram), "Released/CountingProgram.cs");
+        return [NodeProgram.DotNet, "exec", program];
+    }
+
+    /// <summary>The file of <see cref="MarketProgram"/>, compiled against the assemblies of a commit.</summary>
+    public static async Task<string> BuildMarketAsync(string commit) => await BuildAgainstAsync(
+        commit, await BuildBankAsync(commit), typeof(MarketProgram), "Overload/MarketProgram.cs", "Overload/Crowd.cs");
+
+    private static async Task<string> BuildAgainstAsync(string commit, string assemblies, Type program, params string[] files)
+    {
+        var name = program.Name.Replace("Program", "", StringComparison.Ordinal);
+        var sources = files.ToDictionary(file => Path.GetFileName(file), file => ManualPage.Read($"tests/Actors.Cluster.Tests/{file}"));
         var project = $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>
@@ -63,15 +74,16 @@ internal static class ReleasedCommit
               </ItemGroup>
             </Project>
             """;
-        var version = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(project + code)))[..8];
-        var folder = await OnceAsync(commit, $"actors-counting-{version}", source =>
+        var version = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(project + string.Concat(sources.Values))))[..8];
+        var folder = await OnceAsync(commit, $"actors-{name.ToLowerInvariant()}-{version}", source =>
         {
-            File.WriteAllText(Path.Combine(source, "Counting.csproj"), project);
-            File.WriteAllText(Path.Combine(source, "CountingProgram.cs"), code);
-            File.WriteAllText(Path.Combine(source, "Program.cs"), $"await {typeof(CountingProgram).FullName}.RunAsync(args);");
+            File.WriteAllText(Path.Combine(source, $"{name}.csproj"), project);
+            foreach (var (file, code) in sources)
+                File.WriteAllText(Path.Combine(source, file), code);
+            File.WriteAllText(Path.Combine(source, "Program.cs"), $"await {program.FullName}.RunAsync(args);");
             return source;
         });
-        return [NodeProgram.DotNet, "exec", Path.Combine(folder, "Counting.dll")];
+        return Path.Combine(folder, $"{name}.dll");
     }
 
     private static Task<string> FolderAsync(string commit, string project, string name) => OnceAsync(commit, name, source =>

@@ -131,6 +131,45 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_bound_for_tells_drops_them_with_a_log_line()
+    {
+        await StartAsync(hocon: "actors.max-waiting-tells = 1 MiB");
+        await ClosePortAsync();
+        var padding = new string('x', 100_000);
+
+        lock (PeerOf(_host, _caller)!.Receiving)
+        {
+            for (var number = 1; number <= 50; number++)
+                Tallies[_far].Tell(new Counted(number, IsAsked: false, padding));
+            ((IAsyncResult)Tallies[_near].Ask(new Where())).AsyncWaitHandle.WaitOne(DiaryApp.Patience);
+        }
+
+        await _caller.LogsAsync("raise actors.max-waiting-tells");
+        await Tallies[_far].Ask(new Where());
+        Assert.Equal(Enumerable.Range(1, 11), Tally.Of(_far));
+    }
+
+    [Fact]
+    public async Task Asks_that_wait_for_credit_keep_their_order_with_tells()
+    {
+        await StartAsync();
+        await Tallies[_far].Ask(new Try("page"));
+        List<Task> asks = [];
+
+        lock (PeerOf(_host, _caller)!.Receiving)
+        {
+            asks.AddRange(Enumerable.Range(0, 400).Select(_ => Tallies[_far].Ask(new Try("page"))));
+            asks.Add(Tallies[_far].Ask(new Counted(1)));
+            Tallies[_far].Tell(new Counted(2, IsAsked: false));
+            asks.Add(Tallies[_far].Ask(new Counted(3)));
+            ((IAsyncResult)Tallies[_near].Ask(new Where())).AsyncWaitHandle.WaitOne(DiaryApp.Patience);
+        }
+
+        await Task.WhenAll(asks);
+        Assert.Equal([1, 2, 3], Tally.Of(_far));
+    }
+
+    [Fact]
     public async Task A_full_buffer_of_a_region_refuses_an_ask_as_not_applied()
     {
         _caller = await _cluster.StartNodeAsync(app => app.AddEntity<Tally>("tallies", new ShardOptions { Role = "nobody" })
@@ -239,11 +278,11 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
     private static CallPeer? PeerOf(DiaryApp app, DiaryApp other) =>
         NodePlan.Of(app.System).Find<DirectCallsFeature>()!.Peers!.Find(other.Cluster.SelfAddress);
 
-    private async Task StartAsync(bool isDirect = true)
+    private async Task StartAsync(bool isDirect = true, string hocon = "")
     {
         // One test holds a connection up, for as long as the machine needs to fill it.
         _caller = await _cluster.StartNodeAsync(app => app.AddEntity<Tally>("tallies", shards: 2).ConfigureAkka(akka =>
-            akka.AddHocon("akka.remote.transport-failure-detector.acceptable-heartbeat-pause = 60 s", HoconAddMode.Prepend)));
+            akka.AddHocon($"akka.remote.transport-failure-detector.acceptable-heartbeat-pause = 60 s\n{hocon}", HoconAddMode.Prepend)));
         _host = await _cluster.StartClientAsync(app => app.AddEntity<Tally>("tallies", shards: 2).DirectCalls = isDirect);
         await MixedCluster.UpAsync(_host);
         await Eventually.TrueAsync("both regions are registered", async () =>

@@ -29,6 +29,7 @@ internal sealed class Tally : ReceivePersistentActor
             switch (request.Kind.Split(": "))
             {
                 case ["large"]: Sender.Tell(new string('x', 200_000)); break;
+                case ["page"]: Sender.Tell(new string('x', 100_000)); break;
                 case ["lossy"]: Sender.Tell(new Forgetful().Hide()); break;
                 case ["persist"]: Persist(new Written("tea"), written => Sender.Tell(written)); break;
                 case ["forward", var next]: others.Region.Forward(new ShardingEnvelope(request.Other, new Try(next))); break;

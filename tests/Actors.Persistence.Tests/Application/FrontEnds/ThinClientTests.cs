@@ -178,25 +178,6 @@ public sealed class ThinClientTests : FrontEndTest
     }
 
     [Fact]
-    public async Task A_node_bounds_the_open_calls_of_each_client_and_a_cancellation_frees_their_places()
-    {
-        await Cluster.StartNodeAsync(Declare);
-        var greedy = (await Cluster.StartThinClientAsync()).Get<Entities<ITally>>()["a"];
-        var modest = (await Cluster.StartThinClientAsync()).Get<Entities<ITally>>()["a"];
-        await greedy.Ask(new Where());
-        using var stop = new CancellationTokenSource();
-        for (var call = 0; call < OpenRequests.MaxCount; call++)
-            _ = greedy.Ask(new Try("ignore"), stop.Token);
-
-        var refusal = await Assert.ThrowsAsync<EntityFailedException>(() => greedy.Ask(new Where()));
-
-        Assert.True(refusal.NotApplied);
-        Assert.Equal(7, await modest.Ask(new Counted(7)));
-        await stop.CancelAsync();
-        Assert.Equal(8, await greedy.Ask(new Counted(8)));
-    }
-
-    [Fact]
     public async Task A_client_that_a_shared_library_adds_finds_the_names_of_its_application()
     {
         await Cluster.StartNodeAsync(Declare);

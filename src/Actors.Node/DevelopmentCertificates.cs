@@ -40,11 +40,10 @@ internal sealed class DevelopmentCertificates(string folder)
                 throw new IOException($"{FileOf(name + ".pem")} already exists: to create a new one, remove it and its certificate in {FileOf(NodeIdentity.TrustedFile)}");
         }
 
-        if (!HasAuthority && CertificateTrust.AuthoritiesIn(folder) is { } foreign)
-            throw new IOException($"the key of {foreign} is not in {FileOf(AuthorityKeyFile)}: ask that authority, or name another folder");
+        RequireAuthorityKey();
         if (byAuthority && !HasAuthority)
             CreateAuthority();
-        using var authority = HasAuthority ? CertificateFile.Read(FileOf(TrustFile), FileOf(AuthorityKeyFile)).Certificate : null;
+        using var authority = ReadAuthority();
         var trusted = new StringBuilder();
         foreach (var (name, hosts) in nodes)
         {
@@ -60,6 +59,34 @@ internal sealed class DevelopmentCertificates(string folder)
             File.AppendAllText(FileOf(NodeIdentity.TrustedFile), trusted.ToString());
         if (!File.Exists(FileOf(NodeIdentity.TokenFile)))
             WriteSecret(NodeIdentity.TokenFile, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(TokenBytes)) + "\n");
+    }
+
+    /// <summary>Adds a folder with all that a thin client needs: a <see cref="CallsOnly"/> certificate, and whom it trusts.</summary>
+    /// <returns>That folder. It has no token.</returns>
+    /// <exception cref="IOException">The set cannot issue a certificate, or the folder exists.</exception>
+    public string CreateCallsOnly(string name, TimeSpan time)
+    {
+        var own = FileOf(name);
+        if (Path.Exists(own))
+            throw new IOException($"{own} already exists: choose another name for the new certificate");
+        RequireAuthorityKey();
+        if (!File.Exists(FileOf(TrustFile)))
+            throw new IOException($"there is no {FileOf(TrustFile)}: name the nodes too, or the folder with their certificates");
+        using var authority = ReadAuthority();
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"CN={name}, OU={CallsOnly.Unit}", key, HashAlgorithmName.SHA256);
+        var now = DateTimeOffset.UtcNow;
+        using var certificate = Sign(request, [CertificateTrust.ClientAuth], now - ClockSkew, now + time, authority);
+        var pem = PemEncoding.WriteString(authority is null ? CallsOnly.PemLabel : "CERTIFICATE", certificate.RawData) + "\n";
+        Directory.CreateDirectory(own);
+        WriteSecret(Path.Combine(name, NodeIdentity.Client + ".key"), key.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText(Path.Combine(own, NodeIdentity.Client + ".pem"), pem);
+        if (authority is null)
+            File.AppendAllText(FileOf(NodeIdentity.TrustedFile), $"\n{name}:\n{pem}");
+        string[] trustFiles = [NodeIdentity.TrustedFile, CertificateTrust.AuthoritiesFile];
+        foreach (var file in trustFiles.Where(file => File.Exists(FileOf(file))))
+            File.Copy(FileOf(file), Path.Combine(own, file));
+        return own;
     }
 
     /// <summary>Adds an Ed25519 key pair for each of <paramref name="members"/>.</summary>
@@ -97,16 +124,31 @@ internal sealed class DevelopmentCertificates(string folder)
         }
 
         request.CertificateExtensions.Add(names.Build());
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, critical: true));
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
-        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")], critical: false));    // server and client
-        if (authority is not null)
-            request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(authority, true, false));
-        using var certificate = authority is null
-            ? request.CreateSelfSigned(from, to)
-            : request.Create(authority, from, to < authority.NotAfter ? to : authority.NotAfter, RandomNumberGenerator.GetBytes(16));
+        using var certificate = Sign(request, [CertificateTrust.ServerAuth, CertificateTrust.ClientAuth], from, to, authority);
         return (certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
     }
+
+    private static X509Certificate2 Sign(
+        CertificateRequest request, string[] usages, DateTimeOffset from, DateTimeOffset to, X509Certificate2? authority)
+    {
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, critical: true));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([.. usages.Select(usage => new Oid(usage))], critical: false));
+        if (authority is not null)
+            request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(authority, true, false));
+        return authority is null
+            ? request.CreateSelfSigned(from, to)
+            : request.Create(authority, from, to < authority.NotAfter ? to : authority.NotAfter, RandomNumberGenerator.GetBytes(16));
+    }
+
+    private void RequireAuthorityKey()
+    {
+        if (!HasAuthority && CertificateTrust.AuthoritiesIn(folder) is { } foreign)
+            throw new IOException($"the key of {foreign} is not in {FileOf(AuthorityKeyFile)}: ask that authority, or name another folder");
+    }
+
+    private X509Certificate2? ReadAuthority() =>
+        HasAuthority ? CertificateFile.Read(FileOf(TrustFile), FileOf(AuthorityKeyFile)).Certificate : null;
 
     private void CreateAuthority()
     {

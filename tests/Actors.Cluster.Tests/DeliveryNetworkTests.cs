@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using System.Text.Json.Nodes;
 using Actors.Hosting;
 
 namespace Actors.Cluster.Tests;
@@ -78,16 +79,21 @@ public sealed class DeliveryNetworkTests(ITestOutputHelper output)
     {
         using var certs = new Scratch();
         await NodeProgram.RunAsync(certs.Path, "certs", "new", "own", "n1=127.0.0.1", "e1=127.0.0.1", "e2=127.0.0.1").SucceedsAsync();
+        await NodeProgram.RunAsync(certs.Path, "certs", "new", "own", "e9=127.0.0.1", "--calls-only", "web").SucceedsAsync();
         await NodeProgram.RunAsync(certs.Path, "certs", "new", "other", "e2=127.0.0.1").SucceedsAsync();
         await RealEdges.WithAsync(output, 2, $"{Patient}, actors.tls.folder = \"{certs.File("own").Escaped()}\"", async (network, folder) =>
         {
             var created = await NodeProgram.RunAsync(folder.Path, "distribution", "create", "--origin", network.Origin, "shield=eu", "--at", network.Up.Urls[0].Replace("http:", "https:")).SucceedsAsync();
+            await ShieldIsKnownAsync(network.Up.Urls[1].Replace("http:", "https:"), certs.File("own"));
             Assert.Equal(await network.GetAsync(2, $"http://{created.Output.Trim()}/news/a"), await network.GetAsync(1, $"http://{created.Output.Trim()}/news/a"));
             Assert.Equal(1, (await network.OriginRequestsAsync())["/news/a"]);
 
             Assert.Equal("HTTP/1.1 200 OK", await AskAsync("own"));
             Assert.Null(await AskAsync("other"));
             Assert.Null(await AskAsync(null));
+            var web = NodeIdentity.Load(certs.File("own/web"), "client").Certificate;
+            Assert.Null(await StatusByTlsAsync(network.FreePort + 1, "127.0.0.1", "/report/0", certs.File("own/e1.pem"), web));
+            await RemovalClosesAsync(network.FreePort + 1, certs.File("own"));
 
             Task<string?> AskAsync(string? set) => StatusByTlsAsync(
                 network.FreePort + 1, "127.0.0.1", "/report/0", certs.File("own/e1.pem"), set is null ? null : NodeIdentity.Load(certs.File(set), "e2").Certificate);
@@ -201,6 +207,45 @@ public sealed class DeliveryNetworkTests(ITestOutputHelper output)
 
         Task UntilAsync(string addresses, params string[] query) =>
             RealCluster.UntilAsync($"the answer {addresses}", async () => string.Join(' ', (await DigAsync(["+short", .. query])).Trim().Split('\n').Order()) == addresses ? "" : null);
+    }
+
+    /// <summary><c>up</c> asks only one node. Another edge passes by its shield until it has heard that the shield has joined.</summary>
+    private static async Task ShieldIsKnownAsync(string edge, string certs)
+    {
+        using var api = new HttpNode(edge, null, certs);
+        await new Poller(TimeSpan.FromMinutes(1)).UntilAsync(async () =>
+        {
+            var edges = JsonNode.Parse((await api.SendAsync(HttpMethod.Get, "/v1/edges")).Body)!["edges"]!.AsArray();
+            return edges.Any(each => $"{each!["name"]}" is "e1" && $"{each["state"]}" is not ("silent" or "joining"));
+        });
+    }
+
+    /// <summary>Asks the peer port again and again on one connection, and meanwhile takes its certificate from the list.</summary>
+    private static async Task RemovalClosesAsync(int port, string certs)
+    {
+        var (own, list) = (NodeIdentity.Load(certs, "e9"), Path.Combine(certs, "trusted.pem"));
+        using var client = new TcpClient("127.0.0.1", port);
+        await using var tls = new SslStream(client.GetStream(), false, (_, edge, _, _) => own.Trusted.Refusal(edge) is null);
+        var options = new SslClientAuthenticationOptions { TargetHost = "127.0.0.1", ClientCertificates = [own.Certificate] };
+        await tls.AuthenticateAsClientAsync(options);
+        Assert.True(await AnswersAsync());
+
+        File.WriteAllText(list, File.ReadAllText(list).Replace(own.Certificate.ExportCertificatePem(), "", StringComparison.Ordinal));
+
+        await new Poller(TimeSpan.FromMinutes(1), intervalMs: 200).UntilAsync(async () => !await AnswersAsync());
+
+        async Task<bool> AnswersAsync()
+        {
+            try
+            {
+                await tls.WriteAsync("GET /report/0 HTTP/1.1\r\nHost: 127.0.0.1\r\nActors-Edge: question\r\n\r\n"u8.ToArray());
+                return await tls.ReadAsync(new byte[64 << 10]) > 0;
+            }
+            catch (IOException)
+            {
+                return false;
+            }
+        }
     }
 
     /// <summary>The status line of a server that must have the certificate in <paramref name="trusted"/>. Null if it closes the connection.</summary>

@@ -81,7 +81,7 @@ internal sealed class EdgeListeners : IHostLifetime
         At("peers", self.Peers, listen =>
         {
             if (_replication.Settings.Tls is { } identity)
-                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(ForPeer(identity)) });
+                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => new(ForPeer(identity, hello.Connection)) });
             listen.Use((ConnectionContext connection, ConnectionDelegate next) =>
             {
                 connection.Items[FromPeer] = null;
@@ -117,7 +117,12 @@ internal sealed class EdgeListeners : IHostLifetime
             ?? throw new AuthenticationException("no distribution has a certificate for this host name"),
     };
 
-    private static SslServerAuthenticationOptions ForPeer(NodeIdentity identity) => identity.ToConnectionTls().ServerOptions("an edge");
+    private static SslServerAuthenticationOptions ForPeer(NodeIdentity identity, ConnectionContext connection)
+    {
+        var closed = connection.ConnectionClosed;
+        var peer = new PeerConnection(() => closed.IsCancellationRequested, connection.Abort);
+        return identity.ToConnectionTls().ServerOptions("an edge", peer);
+    }
 
     /// <summary>A web page can send neither the header nor this host to a listener on loopback. An edge sends the header to no origin.</summary>
     private async Task ServePeerAsync(HttpContext context)

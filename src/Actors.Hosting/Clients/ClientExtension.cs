@@ -41,10 +41,13 @@ internal sealed class ClientExtension : IExtension, IHostedNode
             ClientMemory = _setup.Memory,
         };
         var seeds = _setup.Seeds.Count > 0 ? $"actors.seeds = [{string.Join(", ", _setup.Seeds)}]" : "the members of the Akka cluster";
+        var isCallsOnly = _setup.Tls is { IsCallsOnly: true };
+        var hint = isCallsOnly ? " (a certificate for calls only needs nodes of 0.5.0 or later)" : "";
         var joining = new ClientJoining(_setup.Cluster, peers, stop => SeedLookup.OfClientAsync(system, _setup.Seeds, stop))
         {
             Id = _setup.Id,
-            WhySilent = () => peers.Failure ?? $"none has answered yet among {seeds}",
+            WhySilent = () => peers.Failure is { } failure ? failure + hint : $"none has answered yet among {seeds}",
+            WhyNoGroups = isCallsOnly ? "the certificate in actors.tls.folder is only for calls and topics: groups need all rights" : "",
         };
         Client = new ClientNode(parts, joining);
         foreach (var group in _setup.Groups)
@@ -52,6 +55,8 @@ internal sealed class ClientExtension : IExtension, IHostedNode
         foreach (var keyspace in _setup.Keyspaces)
             Node.Replication.Keyspace(keyspace);
         ProcessReports.Serve(system);
+        if (_setup.Tls is { } identity)
+            WatchCertificate(system, identity);
         NodeLifecycle.Of(system).OnStop(NodeStage.Replication, "replication-jobs", Client.StopAsync);
         system.WhenTerminated.ContinueWith(_ => Array.ForEach([Node.Jobs, connections], jobs => jobs.Stop()), TaskScheduler.Default);
     }
@@ -70,6 +75,12 @@ internal sealed class ClientExtension : IExtension, IHostedNode
     {
         var first = new GroupSettings { Id = id, InitialMembers = [], StateMachine = make };
         return Client.Require(id, GroupText.Changes(first, with(first)).Append(new("state-machine", machine)).ToDictionary());
+    }
+
+    private static void WatchCertificate(ExtendedActorSystem system, NodeIdentity identity)
+    {
+        identity.IsRenewedEverywhere |= system.Provider is LocalActorRefProvider;       // it has no Akka.Remote
+        system.ActorOf(CertificateWatch.Props(new NodeId(NodeIdentity.Client), identity), CertificateWatch.Name);
     }
 
     private ConnectionTls? TlsOf(ActorSystem system, ILoggingAdapter log)

@@ -97,9 +97,9 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
             if (socket.Connected)
                 socket.Shutdown(SocketShutdown.Both);
         }
-        catch (SocketException)
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // the node has closed it first
+            // the node has closed it first, or is no longer trusted
         }
 
         socket.Close();
@@ -117,9 +117,8 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
         ended.Register(() => Close(socket));
         var host = address.Host.Trim('[', ']');
         await socket.ConnectAsync(host, address.Port, ended).ConfigureAwait(false);
-        Stream stream = new NetworkStream(socket);
-        if (tls is not null)
-            stream = await tls.ConnectAsync(stream, host, ended).ConfigureAwait(false);
+        var plain = new NetworkStream(socket);
+        var stream = tls is null ? plain : await tls.ConnectAsync(plain, host, ended).ConfigureAwait(false);
         return new StreamAssociation(Address.AllSystems, Address.AllSystems, stream, MaxFrameBytes);
     }
 

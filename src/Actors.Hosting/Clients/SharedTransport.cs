@@ -33,10 +33,11 @@ internal sealed class SharedTransport : Transport
     }
 
     /// <summary>HOCON that puts this class in front of the transport in <paramref name="config"/>.</summary>
-    public static string Around(Config config) => $$"""
+    /// <param name="hasIdentity">True with <c>actors.tls.folder</c>.</param>
+    public static string Around(Config config, bool hasIdentity) => $$"""
         {{Tcp}} {
           transport-class = "{{typeof(SharedTransport).FullName}}, Actors.Hosting"
-          {{Inner}} = {{JsonSerializer.Serialize(InnerOf(config) ?? AkkasOwn)}}
+          {{Inner}} = {{JsonSerializer.Serialize(InnerOf(config, hasIdentity))}}
         }
         """;
 
@@ -61,8 +62,15 @@ internal sealed class SharedTransport : Transport
         async Task PassOnAsync() => inner.TrySetResult(new Acceptor(await akka.Task.ConfigureAwait(false), this));
     }
 
-    private static string? InnerOf(Config config) =>
-        config.IsEmpty ? null : config.GetString($"{Tcp}.{Inner}") ?? config.GetString($"{Tcp}.transport-class");
+    // Akka's own transport does not tell which certificate a connection has. So it can neither limit one, nor close its connections.
+    private static string InnerOf(Config config, bool hasIdentity)
+    {
+        if (config.IsEmpty || config.GetConfig(Tcp) is not { IsEmpty: false } tcp)
+            return AkkasOwn;
+        var given = tcp.GetString(Inner) ?? tcp.GetString("transport-class") ?? AkkasOwn;
+        var isAkkas = given.Split(',')[0].Trim() == AkkasOwn.Split(',')[0];
+        return hasIdentity && isAkkas && StreamTransport.HasDefaultFrames(tcp) ? StreamTransport.ClassName : given;
+    }
 
     private IHandleEventListener? ReaderFor(ByteString firstFrame, AssociationHandle connection) =>
         ClientFrames.IdIn(firstFrame) is { } id ? _clients.Add(id, connection) : _port.Accept?.Invoke(firstFrame, connection);

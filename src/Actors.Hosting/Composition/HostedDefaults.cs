@@ -22,7 +22,7 @@ internal static class HostedDefaults
     {
         if (tls is not null)
             builder.AddHocon(tls.ToConfig(), HoconAddMode.Prepend).AddSetup(tls.ToSetup());
-        return builder.AddHocon(SharedTransport.Around(builder.Configuration.GetOrElse(Config.Empty)), HoconAddMode.Prepend);
+        return builder.AddHocon(SharedTransport.Around(builder.Hocon(), hasIdentity: tls is not null), HoconAddMode.Prepend);
     }
 
     /// <summary>For a call that gives the application an Akka cluster. Several of Akka's own actors in it fail that check.</summary>

@@ -74,7 +74,7 @@ internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider
         configure(options);
         if (!options.IsClientNode)
             throw new ConfigurationException("actors.node and actors.data-directory do not act with AddActorsClient: remove them");
-        var client = new ClientFeature(options.ValidatedClient(takesAnyCluster: options.Cluster.Length == 0));
+        var client = new ClientFeature(options.ValidatedClient(takesAnyCluster: options.Cluster.Length == 0, isThin: true));
         return plan.On(services.GetService<NodePlatform>() ?? plan.Platform).With(client);
     }
 

@@ -101,9 +101,8 @@ internal sealed class ConnectionListener : IDisposable
             socket.NoDelay = true;
             socket.ReceiveTimeout = socket.SendTimeout = (int)_longestSilence.TotalMilliseconds;
             using var limit = new CancellationTokenSource(GreetingLimit);
-            Stream stream = new BlockingStream(socket);
-            if (_tls is not null)
-                stream = await _tls.AcceptAsync(stream, from, limit.Token).ConfigureAwait(false);
+            var plain = new BlockingStream(socket);
+            var stream = _tls is null ? plain : await _tls.AcceptAsync(plain, from, limit.Token).ConfigureAwait(false);
             if (await Greeting.ReadAsync(stream, limit.Token).ConfigureAwait(false) is { } greeting
                 && greeting.Process == _process && Admit(socket))
             {

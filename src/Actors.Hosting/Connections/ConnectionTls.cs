@@ -22,6 +22,9 @@ internal sealed class ConnectionTls(ApplicationCertificate? own, CertificateVali
     /// <summary>False when the side that connects shows no certificate.</summary>
     public bool IsMutual { get; init; } = true;
 
+    /// <summary>True when the owner limits each accepted connection for which <see cref="IsCallsOnly"/> is true.</summary>
+    public bool AdmitsCallsOnly { get; set; }
+
     /// <summary>Null unless the system has a setup for TLS with a validator.</summary>
     public static ConnectionTls? Of(ActorSystem system, ILoggingAdapter log)
     {
@@ -48,7 +51,11 @@ internal sealed class ConnectionTls(ApplicationCertificate? own, CertificateVali
         }
     }
 
-    public async Task<Stream> ConnectAsync(Stream stream, string host, CancellationToken cancellation)
+    /// <summary>True when the peer of an accepted connection may only call entities and use topics.</summary>
+    public bool IsCallsOnly(Stream accepted) =>
+        Identity is not null && CallsOnly.Marks((X509Certificate2)((SslStream)accepted).RemoteCertificate!);
+
+    public async Task<Stream> ConnectAsync(NetworkStream stream, string host, CancellationToken cancellation)
     {
         var certificate = IsMutual ? await OwnCertificateAsync(cancellation).ConfigureAwait(false) : null;
         var secured = new SslStream(stream);
@@ -59,32 +66,37 @@ internal sealed class ConnectionTls(ApplicationCertificate? own, CertificateVali
             ClientCertificateContext = Identity?.PresentChain(),
             CertificateChainPolicy = Identity is null ? null : CertificateTrust.Offline(),
             AllowTlsResume = false,
-            RemoteCertificateValidationCallback = (_, other, chain, errors) => Accepts(other, chain, host, errors),
+            RemoteCertificateValidationCallback = CheckOf(host, PeerConnection.Of(stream.Socket), admitsCallsOnly: false),
         }, cancellation).ConfigureAwait(false);
         return secured;
     }
 
-    public async Task<Stream> AcceptAsync(Stream stream, string from, CancellationToken cancellation)
+    public async Task<Stream> AcceptAsync(NetworkStream stream, string from, CancellationToken cancellation)
     {
         var certificate = await OwnCertificateAsync(cancellation).ConfigureAwait(false);
         var secured = new SslStream(stream);
-        await secured.AuthenticateAsServerAsync(ServerOptions(from, certificate), cancellation).ConfigureAwait(false);
+        var options = ServerOptions(from, PeerConnection.Of(stream.Socket), certificate);
+        await secured.AuthenticateAsServerAsync(options, cancellation).ConfigureAwait(false);
         return secured;
     }
 
     /// <param name="certificate">Null with an <see cref="Identity"/>.</param>
-    public SslServerAuthenticationOptions ServerOptions(string from, X509Certificate2? certificate = null) => new()
+    public SslServerAuthenticationOptions ServerOptions(
+        string from, PeerConnection connection, X509Certificate2? certificate = null) => new()
     {
         ServerCertificate = certificate,
         ServerCertificateContext = Identity?.PresentChain(),
         CertificateChainPolicy = Identity is null ? null : CertificateTrust.Offline(),
         AllowTlsResume = false,
         ClientCertificateRequired = IsMutual,
-        RemoteCertificateValidationCallback = (_, other, chain, errors) => !IsMutual || Accepts(other, chain, from, errors),
+        RemoteCertificateValidationCallback = (sender, other, chain, errors) =>
+            !IsMutual || CheckOf(from, connection, AdmitsCallsOnly)(sender, other, chain, errors),
     };
 
     private async Task<X509Certificate2?> OwnCertificateAsync(CancellationToken cancellation) =>
         own is null ? null : await own.GetAsync().WaitAsync(cancellation).ConfigureAwait(false);
 
-    private bool Accepts(X509Certificate? other, X509Chain? chain, string from, SslPolicyErrors errors) => validator(other as X509Certificate2, chain, from, errors, log);
+    private RemoteCertificateValidationCallback CheckOf(string peer, PeerConnection connection, bool admitsCallsOnly) =>
+        (_, other, chain, errors) => Identity?.Accepts(other as X509Certificate2, chain, peer, connection, admitsCallsOnly, log)
+            ?? validator(other as X509Certificate2, chain, peer, errors, log);
 }

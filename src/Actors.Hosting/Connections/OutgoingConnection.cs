@@ -56,9 +56,10 @@ internal sealed class OutgoingConnection : IDisposable, ICorked
         {
             await socket.ConnectAsync(host, port, limit.Token).ConfigureAwait(false);
             PeerSocket.RepeatEvenly(socket);
-            stream = new NetworkStream(socket, ownsSocket: true);
+            var plain = new NetworkStream(socket, ownsSocket: true);
+            stream = plain;
             if (tls is not null)
-                stream = await tls.ConnectAsync(stream, host, limit.Token).ConfigureAwait(false);
+                stream = await tls.ConnectAsync(plain, host, limit.Token).ConfigureAwait(false);
             await stream.WriteAsync(greeting.ToBytes(), limit.Token).ConfigureAwait(false);
             await stream.ReadExactlyAsync(new byte[1], limit.Token).ConfigureAwait(false);
             return new OutgoingConnection(socket, stream, maxMessageBytes, log);

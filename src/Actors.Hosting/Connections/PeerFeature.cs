@@ -17,6 +17,6 @@ internal sealed class PeerFeature : NodeFeature
         ProcessReports.Serve(system);
         system.ActorOf(MembershipHints.Props(host.Peers, host.Node.Replicas, host.Node.Participants), MembershipHints.Name);
         if (host.Settings.Tls is { } tls)
-            system.ActorOf(CertificateWatch.Props(host.Settings.Node, tls, host.Labels), "replication-certificates");
+            system.ActorOf(CertificateWatch.Props(host.Settings.Node, tls, host.Labels), CertificateWatch.Name);
     }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Actors.Hosting.Clients;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -38,14 +39,21 @@ internal sealed class StreamTransport : Transport
         _openingLimit = config.GetTimeSpan("connection-timeout");
         var log = Logging.GetLogger(system, typeof(StreamTransport));
         _tls = !isSecured ? null : ConnectionTls.Of(system, log) ?? ApplicationTls.Of(system, config, log);
-        if (config.GetString("byte-order", "") == "big-endian" || config.GetBoolean("enable-backwards-compatibility"))
+        if (!HasDefaultFrames(config))
         {
             throw new ConfigurationException(
-                "with an authority or WithBufferedTransport, byte-order and enable-backwards-compatibility must keep Akka's defaults");
+                "with actors.tls or WithBufferedTransport, byte-order and enable-backwards-compatibility must keep Akka's defaults");
         }
 
         _tls?.Identity?.IsRenewedEverywhere = true;
+        _tls?.AdmitsCallsOnly = true;
     }
+
+    public static string ClassName { get; } = $"{typeof(StreamTransport).FullName}, Actors.Hosting";
+
+    /// <param name="tcp">The block <c>akka.remote.dot-netty.tcp</c>.</param>
+    public static bool HasDefaultFrames(Config tcp) =>
+        tcp.GetString("byte-order", "") != "big-endian" && !tcp.GetBoolean("enable-backwards-compatibility");
 
     public override bool IsResponsibleFor(Address remote) => true;
 
@@ -140,10 +148,14 @@ internal sealed class StreamTransport : Transport
         {
             socket.NoDelay = true;
             var from = (IPEndPoint)socket.RemoteEndPoint!;
-            Stream stream = new NetworkStream(socket, ownsSocket: true);
-            if (_tls is not null)
-                stream = await _tls.AcceptAsync(stream, $"{from}", limit.Token).ConfigureAwait(false);
-            akka.Notify(new InboundAssociation(Open(stream, AddressOf($"{from.Address}", from.Port))));
+            var plain = new NetworkStream(socket, ownsSocket: true);
+            var stream = _tls is null ? plain : await _tls.AcceptAsync(plain, $"{from}", limit.Token).ConfigureAwait(false);
+            var isCallsOnly = _tls?.IsCallsOnly(stream) is true;
+            var association = Open(stream, AddressOf($"{from.Address}", from.Port));
+            if (isCallsOnly)
+                ClientConnections.Of(System).AddCallsOnly(association);     // neither Akka.Remote nor another protocol sees it
+            else
+                akka.Notify(new InboundAssociation(association));
         }
         catch (Exception e) when (IsRefusal(e))
         {

@@ -16,7 +16,7 @@ public static class TransportHosting
     public static AkkaConfigurationBuilder WithBufferedTransport(this AkkaConfigurationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var transport = $"{typeof(StreamTransport).FullName}, Actors.Hosting";
+        var transport = StreamTransport.ClassName;
         return builder
             .AddHocon(SharedTransport.Behind(transport), HoconAddMode.Prepend)
             .AddHocon($"akka.remote.dot-netty.tcp.transport-class = \"{transport}\"", HoconAddMode.Append);     // without replication

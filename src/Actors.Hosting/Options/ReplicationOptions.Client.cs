@@ -13,7 +13,7 @@ public sealed partial class ReplicationOptions
     public bool IsClientNode => IsOpen && string.IsNullOrEmpty(Node) && string.IsNullOrEmpty(DataDirectory);
 
     /// <exception cref="ConfigurationException">One line that names the setting.</exception>
-    internal ClientNodeSettings ValidatedClient(bool takesAnyCluster = false)
+    internal ClientNodeSettings ValidatedClient(bool takesAnyCluster = false, bool isThin = false)
     {
         if (!takesAnyCluster)
             RequireClusterName();
@@ -21,6 +21,14 @@ public sealed partial class ReplicationOptions
         var useless = Address.Length > 0 ? "address" : Http is not null ? "http" : Nodes.Count > 0 ? "nodes" : null;
         if (useless is not null)
             throw new ConfigurationException($"actors.{useless} needs actors.node and actors.data-directory: remove it for a client node");
+        var tls = LoadIdentity();
+        var usesGroups = !isThin || _groups.Count + _keyspaces.Count > 0;
+        if (tls is { IsCallsOnly: true } && usesGroups)
+        {
+            throw new ConfigurationException($"actors.tls.folder = {TlsFolder}: {CallsOnly.RefusalOf(tls.Certificate)}: "
+                + "call AddActorsClient without groups, or use a certificate with all rights");
+        }
+
         try
         {
             return new ClientNodeSettings
@@ -29,7 +37,7 @@ public sealed partial class ReplicationOptions
                 Id = ClusterId.Length == 0 ? null : ParsedId(),
                 Seeds = [.. Seeds.Select(SeedOf)],
                 Client = Client.Validated(),
-                Tls = LoadIdentity(),
+                Tls = tls,
                 Insecure = Insecure,
                 Memory = new MemoryBudget(Memory),
                 Groups = _groups.ConvertAll(group => Name.Checked(group.Name, "group name")),

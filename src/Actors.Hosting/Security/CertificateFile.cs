@@ -51,7 +51,7 @@ internal sealed class CertificateFile
             var pem = File.ReadAllText(file);
             if (pem == known?._source.Pem)
                 return known;
-            var all = ReadAll(file);
+            var all = ReadAll(file, withCallsOnly: true);
             if (all.Count == 0)
                 throw new ConfigurationException($"{file} contains no PEM certificate, which begins with -----BEGIN CERTIFICATE-----");
             var key = File.ReadAllText(keyFile);
@@ -66,10 +66,12 @@ internal sealed class CertificateFile
     }
 
     /// <summary>All certificates of a PEM file, even if files were joined without a line break between them.</summary>
-    public static X509Certificate2Collection ReadAll(string file)
+    /// <param name="withCallsOnly">Also reads those with <see cref="CallsOnly.PemLabel"/>.</param>
+    public static X509Certificate2Collection ReadAll(string file, bool withCallsOnly = false)
     {
         var all = new X509Certificate2Collection();
-        all.ImportFromPem(File.ReadAllText(file).Replace("----------", "-----\n-----", StringComparison.Ordinal));
+        var pem = File.ReadAllText(file).Replace("----------", "-----\n-----", StringComparison.Ordinal);
+        all.ImportFromPem(withCallsOnly ? pem.Replace(CallsOnly.PemLabel, "CERTIFICATE", StringComparison.Ordinal) : pem);
         return all;
     }
 

@@ -12,8 +12,8 @@ internal sealed class CertificateTrust
     /// <summary>The name that cert-manager uses. Beside a list it does not count, so a forgotten file lets nobody in.</summary>
     public const string IssuerFile = "ca.crt";
 
-    private const string ServerAuth = "1.3.6.1.5.5.7.3.1";
-    private const string ClientAuth = "1.3.6.1.5.5.7.3.2";
+    public const string ServerAuth = "1.3.6.1.5.5.7.3.1";
+    public const string ClientAuth = "1.3.6.1.5.5.7.3.2";
 
     private readonly X509Certificate2Collection _authorities;
     private readonly string? _file;
@@ -57,31 +57,58 @@ internal sealed class CertificateTrust
     /// <param name="isNode">True when it must be valid for both sides of a connection, and not only for a server.</param>
     public string? Refusal(X509Certificate2? certificate, IEnumerable<X509Certificate2> intermediates, bool isNode = true)
     {
-        if (certificate is null || !NeedsAuthority(certificate))
+        if (certificate is null || CallsOnly.Marks(certificate) || !NeedsAuthority(certificate))
             return Pinned.Refusal(certificate);
+        return AuthorityRefusal(certificate, intermediates, isNode ? [ServerAuth, ClientAuth] : [ServerAuth], ChainRefusal);
+    }
+
+    /// <summary>Like <see cref="Refusal"/> for a node, but also accepts a <see cref="CallsOnly"/> certificate.</summary>
+    public string? ClientRefusal(X509Certificate2? certificate, IEnumerable<X509Certificate2> intermediates)
+    {
+        if (certificate is null || !CallsOnly.Marks(certificate))
+            return Refusal(certificate, intermediates);
+        if (!NeedsAuthority(certificate))
+            return Pinned.ListRefusal(certificate);
+        var usages = certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().SelectMany(each => each.EnhancedKeyUsages.Cast<Oid>());
+        return usages.Select(usage => usage.Value).SequenceEqual([ClientAuth])
+            ? AuthorityRefusal(certificate, intermediates, [ClientAuth], ChainRefusal)
+            : $"{PinnedCertificates.NameOf(certificate)} needs 'client auth' as its only extended usage, or older nodes give it all rights";
+    }
+
+    /// <summary>True when the list has a certificate, or an authority has issued it. It may have expired.</summary>
+    public bool Knows(X509Certificate2 certificate, IEnumerable<X509Certificate2> intermediates) => NeedsAuthority(certificate)
+        ? AuthorityRefusal(certificate, intermediates, usages: [], check: (_, _) => null) is null
+        : Pinned.Has(certificate);
+
+    // An authority need not be a root. So the chain must pass through one, and it does not matter where it ends.
+    private string? AuthorityRefusal(
+        X509Certificate2 certificate, IEnumerable<X509Certificate2> intermediates, string[] usages, Func<string, X509Chain, string?> check)
+    {
+        var subject = PinnedCertificates.NameOf(certificate);
         using var chain = new X509Chain { ChainPolicy = Offline() };
         chain.ChainPolicy.CustomTrustStore.AddRange(_authorities);
         chain.ChainPolicy.ExtraStore.AddRange(intermediates.ToArray());
-        chain.ChainPolicy.ApplicationPolicy.Add(new Oid(ServerAuth));
-        if (isNode)
-            chain.ChainPolicy.ApplicationPolicy.Add(new Oid(ClientAuth));
+        foreach (var usage in usages)
+            chain.ChainPolicy.ApplicationPolicy.Add(new Oid(usage));
         try
         {
             _ = chain.Build(certificate);
-            return Refusal(PinnedCertificates.NameOf(certificate), chain);
+            return chain.ChainElements.Any(link => IsAuthority(link.Certificate))
+                ? check(subject, chain)
+                : $"{subject} is not from an authority in {_file}, or an intermediate certificate is missing";
         }
         catch (CryptographicException e)
         {
-            return $"{PinnedCertificates.NameOf(certificate)} cannot be checked: {e.Message.ReplaceLineEndings(" ")}";
+            return $"{subject} cannot be checked: {e.Message.ReplaceLineEndings(" ")}";
         }
     }
 
-    // An authority need not be a root. So the chain must pass through one, and it does not matter where it ends.
-    private string? Refusal(string subject, X509Chain chain)
+    private bool IsAuthority(X509Certificate2 certificate) =>
+        _authorities.Any(authority => authority.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span));
+
+    private string? ChainRefusal(string subject, X509Chain chain)
     {
-        var path = chain.ChainElements.Select(element => element.Certificate).ToList();
-        if (!path.Exists(link => _authorities.Any(authority => authority.RawDataMemory.Span.SequenceEqual(link.RawDataMemory.Span))))
-            return $"{subject} is not from an authority in {_file}, or an intermediate certificate is missing";
+        var path = chain.ChainElements.Select(element => element.Certificate);
         var faults = chain.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, (all, status) => all | status.Status);
         faults &= ~(X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot);
         return path.Select(PinnedCertificates.ValidityRefusal).FirstOrDefault(refusal => refusal is not null) ?? faults switch

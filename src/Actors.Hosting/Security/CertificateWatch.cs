@@ -10,6 +10,8 @@ namespace Actors.Hosting;
 /// <summary>Reports how long this node's certificate is still valid, as a metric. Tells an operator in the log what to do before it expires.</summary>
 internal sealed class CertificateWatch : UntypedActor, IWithTimers
 {
+    public const string Name = "replication-certificates";
+
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
     private static readonly WeakSet<CertificateWatch> Living = new();
     private static readonly Meter Meter = new("Actors");

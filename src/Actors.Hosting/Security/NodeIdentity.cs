@@ -13,8 +13,8 @@ namespace Actors.Hosting;
 /// <remarks>
 /// The files are in a folder that <c>actors certs new</c> creates: <c>NAME.pem</c>, <c>NAME.key</c>, <c>trusted.pem</c> with the certificates of all, and
 /// <c>token</c> for the HTTP API. Or cert-manager writes the folder: <c>tls.crt</c>, <c>tls.key</c>, and <c>ca.crt</c> with the
-/// authorities. Replaced certificates are used within seconds. A new token needs a restart. Without an authority, so does the certificate
-/// that Akka.Remote sends.
+/// authorities. Replaced certificates are used within seconds, and the connections of peers that are no longer trusted are closed. A new
+/// token needs a restart. With a list and only <see cref="ToSetup"/> and <see cref="ToConfig"/>, so does the certificate of Akka.Remote.
 /// </remarks>
 public sealed class NodeIdentity
 {
@@ -40,6 +40,7 @@ public sealed class NodeIdentity
     private readonly string _folder;
     private readonly string _name;
     private readonly CertificateFile _atStart;
+    private readonly PeerConnections _connections;
     private volatile Files _files;
     private volatile string? _fault;        // why the files could not be used at the last look
     private long _lookedAt;
@@ -53,6 +54,7 @@ public sealed class NodeIdentity
         _name = name;
         _files = Read(folder, name);
         _atStart = _files.Own;
+        _connections = new PeerConnections(PresentTrust, time);
         Token = ReadToken(folder);
     }
 
@@ -73,6 +75,9 @@ public sealed class NodeIdentity
 
     /// <summary>True when Akka.Remote takes the present certificate for each connection.</summary>
     internal bool IsRenewedEverywhere { get; set; }
+
+    /// <summary>True when the nodes let this process only call entities and use topics.</summary>
+    internal bool IsCallsOnly => CallsOnly.Marks(Certificate);
 
     private bool IsIssued => _files.Trust.NeedsAuthority(Certificate);
 
@@ -144,6 +149,8 @@ public sealed class NodeIdentity
         Renew();
         if (_fault is { } fault)
             Warn(log, Day, fault, $"the certificates in {_folder} were replaced, but the new ones cannot be used: {fault}");
+        if (IsCallsOnly && Token.Length > 0)
+            Warn(log, Day, TokenFile, $"{Path.Combine(_folder, TokenFile)} gives all rights, and a thin client needs none: remove it");
         if (Until - _time.GetUtcNow() > ReportedBefore)
             return;
         var advice = _files.Own.Until > Until
@@ -154,16 +161,32 @@ public sealed class NodeIdentity
             $"{PinnedCertificates.NameOf(Certificate)}: the certificate expires on {Until.UtcDateTime:yyyy-MM-dd HH:mm} UTC: {advice}");
     }
 
-    // Akka's own transport sends no intermediate certificates. They are often the same as this node's.
-    private bool Accepts(X509Certificate2? certificate, X509Chain? chain, string peer, SslPolicyErrors errors, ILoggingAdapter log)
+    /// <summary>Checks the certificate of a peer, and closes its connection when the files no longer trust it.</summary>
+    /// <param name="connection">Null in Akka's own transport, which cannot close one.</param>
+    /// <param name="admitsCallsOnly">True only where the caller limits what such a peer may do.</param>
+    internal bool Accepts(
+        X509Certificate2? certificate, X509Chain? chain, string peer, PeerConnection? connection, bool admitsCallsOnly, ILoggingAdapter log)
     {
         Report(log);
         var (own, trust, _) = _files;
-        var sent = chain?.ChainPolicy.ExtraStore ?? [];
-        if (trust.Refusal(certificate, sent.Concat(own.Context.IntermediateCertificates)) is not { } refusal)
-            return true;
-        Warn(log, Minute, refusal, $"refused the certificate of {peer}: {refusal}");
-        return false;
+
+        // Akka's own transport sends no intermediate certificates. They are often the same as this node's.
+        List<X509Certificate2> intermediates = [.. chain?.ChainPolicy.ExtraStore ?? [], .. own.Context.IntermediateCertificates];
+        var refusal = admitsCallsOnly ? trust.ClientRefusal(certificate, intermediates) : trust.Refusal(certificate, intermediates);
+        if (refusal is not null)
+            Warn(log, Minute, refusal, $"refused the certificate of {peer}: {refusal}");
+        else if (connection is not null)
+            _connections.Add(connection, peer, [certificate!, .. intermediates], trust, log);
+        return refusal is null;
+    }
+
+    private bool Accepts(X509Certificate2? certificate, X509Chain? chain, string peer, SslPolicyErrors errors, ILoggingAdapter log) =>
+        Accepts(certificate, chain, peer, connection: null, admitsCallsOnly: false, log);
+
+    private CertificateTrust PresentTrust()
+    {
+        Renew();
+        return _files.Trust;
     }
 
     /// <summary>Loads replaced files, unless they were checked a few seconds ago. While the new files do not fit together, the old ones stay in use.</summary>
@@ -220,7 +243,9 @@ public sealed class NodeIdentity
         var (certificate, key) = OwnFiles(folder, name);
         var file = Existing(folder, certificate, name);
         var own = CertificateFile.Read(file, Existing(folder, key, name));
-        if (trust.Refusal(own.Certificate, own.Context.IntermediateCertificates) is { } refusal)
+        if (CallsOnly.Marks(own.Certificate) && name != Client)
+            throw new ConfigurationException($"{file}: {CallsOnly.RefusalOf(own.Certificate)}: give {name} the certificate of a node");
+        if (trust.ClientRefusal(own.Certificate, own.Context.IntermediateCertificates) is { } refusal)
             throw new ConfigurationException($"{file}: {refusal}: no other node would accept it");
         if (trust.NeedsAuthority(own.Certificate) && name != Client && !Covers(own.Certificate, name))
         {

@@ -9,26 +9,28 @@ namespace Actors.Hosting;
 public sealed class PinnedCertificates
 {
     private readonly HashSet<string> _pinned;
+    private readonly HashSet<string> _callsOnly;
 
-    private PinnedCertificates(HashSet<string> pinned) => _pinned = pinned;
+    private PinnedCertificates(HashSet<string> pinned, HashSet<string> callsOnly) => (_pinned, _callsOnly) = (pinned, callsOnly);
 
-    internal static PinnedCertificates None { get; } = new([]);
+    internal static PinnedCertificates None { get; } = new([], []);
 
     /// <summary>Reads a PEM file with one or more certificates.</summary>
     /// <exception cref="ConfigurationException">The file does not exist or contains no certificate. The message is one line.</exception>
     public static PinnedCertificates Load(string file)
     {
         ArgumentNullException.ThrowIfNull(file);
-        return new PinnedCertificates([.. Read(file, "all nodes").Select(PrintOf)]);
+        var callsOnly = Read(file, "all nodes", withCallsOnly: true).Where(CallsOnly.Marks);
+        return new PinnedCertificates([.. Read(file, "all nodes").Select(PrintOf)], [.. callsOnly.Select(PrintOf)]);
     }
 
     /// <summary>The certificates of a file, at least one. An error names their <paramref name="owners"/>.</summary>
-    internal static X509Certificate2Collection Read(string file, string owners)
+    internal static X509Certificate2Collection Read(string file, string owners, bool withCallsOnly = false)
     {
         X509Certificate2Collection certificates;
         try
         {
-            certificates = CertificateFile.ReadAll(file);
+            certificates = CertificateFile.ReadAll(file, withCallsOnly);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {
@@ -40,7 +42,7 @@ public sealed class PinnedCertificates
         return certificates;
     }
 
-    internal bool Has(X509Certificate2 certificate) => _pinned.Contains(PrintOf(certificate));
+    internal bool Has(X509Certificate2 certificate) => (CallsOnly.Marks(certificate) ? _callsOnly : _pinned).Contains(PrintOf(certificate));
 
     /// <summary>Why <paramref name="certificate"/> is not accepted, in a few words; null when it is.</summary>
     public string? Refusal(X509Certificate? certificate)
@@ -48,7 +50,17 @@ public sealed class PinnedCertificates
         if (certificate is null)
             return "there is no certificate";
         using var own = new X509Certificate2(certificate);
-        return !Has(own) ? $"{NameOf(own)} is not in this node's list of trusted certificates" : ValidityRefusal(own);
+        return CallsOnly.Marks(own) ? CallsOnly.RefusalOf(own) : ListRefusal(own);
+    }
+
+    /// <summary>Like <see cref="Refusal"/>, but also accepts a <see cref="CallsOnly"/> certificate.</summary>
+    internal string? ListRefusal(X509Certificate2 certificate)
+    {
+        if (CallsOnly.Marks(certificate) && _pinned.Contains(PrintOf(certificate)))
+            return $"{NameOf(certificate)} needs the PEM label '{CallsOnly.PemLabel}' in the list, or older nodes give it all rights";
+        return Has(certificate)
+            ? ValidityRefusal(certificate)
+            : $"{NameOf(certificate)} is not in this node's list of trusted certificates";
     }
 
     /// <summary>Why <paramref name="certificate"/> is not valid now; null when it is.</summary>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Actors.Hosting;
 using Actors.Membership;
 
 namespace Actors.Node.Commands;
@@ -18,26 +19,45 @@ internal static class CertsCommand
         {
             Description = "Creates a certificate authority instead of the list, so that a later node needs no change on the others",
         };
+        var callsOnly = new Option<string>("--calls-only")
+        {
+            Description = "Creates DIR/NAME for a thin client, with a certificate that can only call entities and use topics",
+            HelpName = "NAME",
+        };
         var make = new Command("new", "Creates a certificate for each node, the list of them, and a token for HTTP. Adds to a set")
         {
-            folder, nodes, days, authority,
+            folder, nodes, days, authority, callsOnly,
         };
         make.SetAction(async parsed =>
         {
-            var given = parsed.GetValue(nodes) is { Length: > 0 } some ? some : ExampleNodes;
+            var client = parsed.GetValue(callsOnly);
+            if (client is not null && !Name.IsValid(client))
+                throw new CommandException(ExitCode.Usage, $"--calls-only {client}: write a name such as web, without an address");
+            var given = parsed.GetValue(nodes) is { Length: > 0 } some ? some : client is null ? ExampleNodes : [];
             var set = new DevelopmentCertificates(UserPath.Folder(parsed.GetValue(folder)!));
+            var time = TimeSpan.FromDays(parsed.GetValue(days)!.Value);
             try
             {
-                set.Create([.. given.Select(Parse)], TimeSpan.FromDays(parsed.GetValue(days)!.Value), parsed.GetValue(authority));
+                if (given.Length > 0 || parsed.GetValue(authority))
+                    set.Create([.. given.Select(Parse)], time, parsed.GetValue(authority));
+                if (given.Length > 0)
+                {
+                    await terminal.Error.WriteLineAsync(
+                        $"{set.Folder} has certificates for {string.Join(", ", given.Select(node => node.Split('=')[0]))}; "
+                        + $"each node needs its own .pem and .key, {set.TrustFile} and token; clients use --certs {set.Folder}");
+                }
+
+                if (client is not null)
+                {
+                    var next = set.TrustFile is NodeIdentity.TrustedFile ? $"; each node needs the new {set.TrustFile}" : "";
+                    await terminal.Error.WriteLineAsync($"{set.CreateCallsOnly(client, time)} is the TLS folder of a thin client{next}");
+                }
             }
             catch (IOException e)
             {
                 throw new CommandException(ExitCode.Usage, e.Message);
             }
 
-            await terminal.Error.WriteLineAsync(
-                $"{set.Folder} has certificates for {string.Join(", ", given.Select(node => node.Split('=')[0]))}; "
-                + $"each node needs its own .pem and .key, {set.TrustFile} and token; clients use --certs {set.Folder}");
             return ExitCode.Ok;
         });
         return new Command("certs", "Creates certificates for nodes that other machines can reach") { make, Keys(terminal) };

@@ -24,6 +24,11 @@ internal sealed class MixedCluster : IAsyncDisposable
     /// <summary>All programs have it among their services.</summary>
     public object Service { get; init; } = new();
 
+    /// <summary>Each program that starts from now on gets them. They win over its other settings.</summary>
+    public string[] MoreSettings { get; set; } = [];
+
+    public string Folder => _folder;
+
     public static Task UpAsync(DiaryApp app) =>
         Eventually.TrueAsync("the member is up", () => app.Cluster.SelfMember.Status is MemberStatus.Up);
 
@@ -90,7 +95,7 @@ internal sealed class MixedCluster : IAsyncDisposable
 
     private async Task<DiaryApp> StartAsync(string[] settings, Action<WebApplicationBuilder> add, string environment = "Production")
     {
-        var app = new DiaryApp(environment, settings, add);
+        var app = new DiaryApp(environment, [.. settings, .. MoreSettings], add);
         _apps.Add(app);
         await Task.Run(app.StartAsync);
         return app;

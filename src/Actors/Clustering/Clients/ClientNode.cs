@@ -18,6 +18,9 @@ internal sealed record ClientJoining(string Cluster, INodeNetwork Network, Func<
     /// <summary>What the network knows about a silence of all nodes.</summary>
     public Func<string> WhySilent { get; init; } = () => "check actors.seeds";
 
+    /// <inheritdoc cref="ClientView.WhyNoGroups"/>
+    public string WhyNoGroups { get; init; } = "";
+
     /// <param name="why">What a node has said; empty when none has answered.</param>
     public string Unreachable(string why) =>
         $"no node{(Cluster.Length > 0 ? $" of cluster '{Cluster}'" : "")} serves: {(why.Length > 0 ? why : WhySilent())}";

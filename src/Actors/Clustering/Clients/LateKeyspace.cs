@@ -97,7 +97,9 @@ internal sealed class LateKeyspace : IKeyspace
     }
 
     private string WhyClosed(ClientView view) =>
-        view.Up.Count == 0 ? view.Trouble : view.HoldersOf(ShardMaps.Group) is [] ? $"the cluster has no keyspace '{Name}'" : _failure;
+        view.Up.Count == 0 ? view.Trouble
+        : view.WhyNoGroups.Length > 0 ? view.WhyNoGroups
+        : view.HoldersOf(ShardMaps.Group) is [] ? $"the cluster has no keyspace '{Name}'" : _failure;
 
     private async Task OpenAsync(CancellationToken stop)
     {

@@ -180,7 +180,7 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
         var copy = _copy.Cursor < view.Copy.Cursor ? view.Copy : _copy;     // it serves while the rows are read again
         var hasSameRows = ReferenceEquals(copy, view.Copy) && _hasCaughtUp == view.HasCaughtUp;
         if (!hasSameRows || trouble != view.Trouble || !up.SequenceEqual(view.Up))
-            owner.Follow(new ClientView(copy, up, trouble) { HasCaughtUp = _hasCaughtUp });
+            owner.Follow(new ClientView(copy, up, trouble) { HasCaughtUp = _hasCaughtUp, WhyNoGroups = settings.WhyNoGroups });
     }
 
     internal sealed record SeedsFound(IReadOnlyList<string> Addresses) : INoSerializationVerificationNeeded;

@@ -11,6 +11,9 @@ internal sealed record ClientView(RootCopy Copy, IReadOnlyList<NodeId> Up, strin
     /// <summary>True from the moment when the copy had all rows of some node.</summary>
     public bool HasCaughtUp { get; init; }
 
+    /// <summary>Why this process may use no group; usually empty.</summary>
+    public string WhyNoGroups { get; init; } = "";
+
     /// <summary>The nodes that may have copies.</summary>
     public IReadOnlyList<NodeId> Nodes { get; } =
     [
@@ -21,6 +24,7 @@ internal sealed record ClientView(RootCopy Copy, IReadOnlyList<NodeId> Up, strin
     /// <summary>Why no request can be sent to a group now; usually empty.</summary>
     public string WhyWaits(GroupId name) =>
         Up.Count == 0 ? Trouble
+        : WhyNoGroups.Length > 0 ? WhyNoGroups
         : HoldersOf(name).Count > 0 || Copy.IsDeleted(Copy.PresentOf(name)) ? ""
         : $"the cluster has no group '{name}', or it has not begun{(Trouble.Length > 0 ? $": {Trouble}" : "")}";
 

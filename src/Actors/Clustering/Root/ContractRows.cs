@@ -7,7 +7,8 @@ namespace Actors.Clustering;
 /// <summary>The contracts in the metadata group, one in each row. A forgotten one leaves an empty row.</summary>
 internal static class ContractRows
 {
-    private const string Prefix = "contract/";
+    public const string Prefix = "contract/";
+
     private const string RestoredKey = "contracts-restored";
 
     /// <summary>The new contracts of most releases fit one command, so they are recorded all or not at all.</summary>

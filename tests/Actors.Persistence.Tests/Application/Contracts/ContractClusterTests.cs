@@ -3,6 +3,7 @@ using System.Reflection;
 using Actors.Backups;
 using Actors.Clustering;
 using Actors.Hosting;
+using Actors.Node;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -162,6 +163,21 @@ public sealed class ContractClusterTests : IAsyncLifetime
             await Cluster.StopAsync(app);
             Assert.DoesNotContain(calls, call => call.IsCompletedSuccessfully);
         }
+    }
+
+    [Fact]
+    public async Task A_thin_client_compares_its_contracts_also_with_a_certificate_for_calls_only()
+    {
+        var set = new DevelopmentCertificates(Path.Combine(Cluster.Folder, "certs"));
+        set.Create([("n0", [])], TimeSpan.FromDays(99));
+        var web = set.CreateCallsOnly("web", TimeSpan.FromDays(99));
+        Cluster.MoreSettings = [$"Actors:Tls:Folder={set.Folder}"];
+        await UseAsync(await Cluster.StartNodeAsync(Declare(First)), First, times: 1);
+        Cluster.MoreSettings = [$"Actors:Tls:Folder={web}"];
+
+        var thin = await Cluster.StartThinClientAsync(app => app.AddNamedTypes(Renamed));
+
+        await RequireRefusedAsync(thin, RenamedEvent);
     }
 
     [Fact]

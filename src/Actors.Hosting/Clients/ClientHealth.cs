@@ -25,9 +25,10 @@ internal static class ClientHealth
             .Append(OfGroupsAsync(client, replication.Groups));
         var lines = (await Task.WhenAll(checks).ConfigureAwait(false)).SelectMany(each => each).ToList();
         var troubles = lines.FindAll(line => line.Length > 0);
+        var unreached = client.View.Unreached;
         return troubles.Count == 0
             ? HealthCheckResult.Healthy()
-            : new(troubles.Count < lines.Count ? HealthStatus.Degraded : HealthStatus.Unhealthy, string.Join("; ", troubles));
+            : new(troubles.Count < lines.Count ? HealthStatus.Degraded : HealthStatus.Unhealthy, string.Join("; ", troubles) + unreached);
     }
 
     private static async Task<string[]> OfKeyspaceAsync(ClientNode client, LateKeyspace keyspace)

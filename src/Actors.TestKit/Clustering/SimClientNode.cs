@@ -7,13 +7,16 @@ internal sealed class SimClientNode
 {
     /// <param name="seeds">Returns addresses, as a name in DNS does.</param>
     /// <param name="started">Called at each start.</param>
+    /// <param name="around">Stands between the client node and its addresses, as a port mapping does.</param>
     public SimClientNode(
-        SimCluster cluster, string machine, Func<IEnumerable<string>> seeds, Action<ClientNode, SimNodeContext>? started = null)
+        SimCluster cluster, string machine, Func<IEnumerable<string>> seeds, Action<ClientNode, SimNodeContext>? started = null,
+        Func<INodeNetwork, INodeNetwork>? around = null)
     {
         Machine = cluster.Simulation.AddNode(machine, context =>
         {
             var network = new SimAddresses(context, context.Id, []);
-            var joining = new ClientJoining("simulation", network, _ => Task.FromResult<IReadOnlyList<string>>([.. seeds()]))
+            var reached = around?.Invoke(network) ?? network;
+            var joining = new ClientJoining("simulation", reached, _ => Task.FromResult<IReadOnlyList<string>>([.. seeds()]))
             {
                 Id = cluster.Settings.ClusterId,
             };

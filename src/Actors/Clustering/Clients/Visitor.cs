@@ -19,9 +19,16 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
     /// <summary>For so long after its first use, an unknown group may just be new. It is then looked for at each tick.</summary>
     private const int TicksOfNewGroup = 5 * TicksInRound;
 
+    /// <summary>A node keeps its address through a shorter silence, because a change of the connection fails open calls.</summary>
+    private const int TicksUntilRemapped = 5 * TicksInRound;
+
+    private const int KeptQuestions = 4096;
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
-    private readonly SortedDictionary<NodeId, (NodeCard Card, long At)> _heard = [];
+    private readonly SortedDictionary<NodeId, Contact> _heard = [];
+    private readonly Dictionary<NodeId, long> _mappedFrom = [];     // until this tick, only the node's own address counts
+    private readonly string[] _askedAt = new string[KeptQuestions];     // by the number of the question
     private readonly SortedDictionary<string, Definition> _wanted = new(StringComparer.Ordinal);
     private readonly HashSet<string> _asked = [];       // in this tick
     private readonly List<(GroupId Group, long At)> _lacked = [];
@@ -41,7 +48,7 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
     private IEnumerable<string> Recorded =>
         from node in owner.View.Nodes
         let address = owner.View.Copy.Node(node)?.Card.Address
-        where !string.IsNullOrEmpty(address) && address != settings.Network.AddressOf(node)
+        where !string.IsNullOrEmpty(address) && address != settings.Network.AddressOf(node) && !AnswersAtMapping(node, address)
         select address;
 
     private bool Searches => owner.View.Up.Count == 0 || Missing.Any();
@@ -56,12 +63,19 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
             case SeedsFound m: OnSeeds(m.Addresses); break;
             case Want m: _wanted[m.Group.Name] = m.Group; break;
             case Lacks m: _lacked.Add((m.Group, _tick)); break;
-            case Replies { Items: [var item] }: OnAnswer(item.Result.Payload); break;
+            case Replies { Items: [var item] } m: OnAnswer(item.Result.Payload, AddressAsked(m.Number)); break;
             default: Unhandled(message); break;
         }
     }
 
     private long SilenceOf(NodeId node) => _heard.TryGetValue(node, out var heard) ? _tick - heard.At : _tick + TicksUntilDown;
+
+    private bool AnswersAtMapping(NodeId node, string ownAddress) =>
+        SilenceOf(node) <= TicksInRound && _heard[node] is { IsMapped: true } heard && heard.Card.Address == ownAddress;
+
+    /// <summary>Null when the question is too old.</summary>
+    private string? AddressAsked(long number) =>
+        number > Math.Max(0, _number - KeptQuestions) && number <= _number ? _askedAt[number % KeptQuestions] : null;
 
     private void OnSeeds(IReadOnlyList<string> addresses)
     {
@@ -79,7 +93,7 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
         var isStarting = _tick < TicksOfHaste && (_copy.Cursor == 0 || _wanted.Count > 0);
         if (_tick % TicksInRound != 0 && !isStarting && _lacked.Count == 0 && !Missing.Any(node => SilenceOf(node) < TicksOfHaste))
             return;
-        foreach (var address in _heard.Values.Select(heard => heard.Card.Address).Concat(Recorded).Concat(Searches ? _seeds : []))
+        foreach (var address in _heard.Values.Select(heard => heard.Address).Concat(Recorded).Concat(Searches ? _seeds : []))
             AskOnce(address);
     }
 
@@ -96,18 +110,21 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
             _wanted.Remove(name);
         var visit = new Visit(settings.Cluster, owner.ClusterId, _copy.Cursor, Searches, _copy.Cursor > 0 ? [.. _wanted.Values] : []);
         var request = new Request(Visit.Kind, ++_number, default, RootFields.Encode(visit.Write));
+        _askedAt[_number % KeptQuestions] = address;
         settings.Network.At(address)
             .Tell(new Requests(Greeting.Group, parts.Peers.AddressOf(Self), _number, default, 0, [request]), ActorRefs.NoSender);
     }
 
-    private void OnAnswer(ReadOnlyMemory<byte> bytes)
+    private void OnAnswer(ReadOnlyMemory<byte> bytes, string? address)
     {
+        if (address is null)
+            return;
         try
         {
             var answer = RootFields.Decode(bytes, Welcome.Read);
             var refusal = WhyIgnored(answer);
             if (refusal is null)
-                Hear(answer);
+                Hear(answer, address);
             if ((refusal is null ? answer.Trouble : owner.View.Up.Count == 0 ? refusal : "") is [_, ..] line)
                 _trouble = (line, _tick);
         }
@@ -128,7 +145,7 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
                 + $"and this process to cluster {ClusterIdentity.TextOf(owner.ClusterId)}: restart it, if the cluster was replaced"
         : null;
 
-    private void Hear(Welcome answer)
+    private void Hear(Welcome answer, string address)
     {
         var (id, card, before) = (answer.Id, answer.From, _copy);
         if (_copy.Cursor == 0)
@@ -136,23 +153,61 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
         owner.ClusterId = id;
         _copy = answer.Page is { } page ? _copy.With(page) : _copy;
         _hasCaughtUp |= answer.Page is null or { IsLast: true } && _copy.Cursor > 0;
-
-        // A second process with the same name takes the place of a node that answers only when the root has recorded it.
-        if (SilenceOf(card.Name) > TicksInRound || _heard[card.Name].Card.Address == card.Address
-            || _copy.Node(card.Name)?.Card.IsSameRun(card) is true)
+        ForgetOtherNodesAt(address, card.Name);
+        if (TakesAddress(card, address))
         {
-            if (settings.Network.AddressOf(card.Name) != card.Address)
-                settings.Network.Place(card.Name, card.Address);
-            _heard[card.Name] = (card, _tick);
+            if (settings.Network.AddressOf(card.Name) != address)
+                settings.Network.Place(card.Name, address);
+            _heard[card.Name] = new Contact(card, address, _tick);
+            _mappedFrom.Remove(card.Name);
         }
 
         Publish();
         var hasNews = _copy.Cursor > before.Cursor;
         if (ForgetAfterLoss() || (hasNews && (answer.Page is { IsLast: false } || before.Cursor == 0 || Searches)))
-            Ask(card.Address);
+            Ask(address);
         var others = answer.Others.IntersectBy(Missing, other => other.Name).Select(other => other.Address);
-        foreach (var address in others.Concat(hasNews ? Recorded : []))
-            AskOnce(address);
+        foreach (var other in others.Concat(hasNews ? Recorded : []))
+            AskOnce(other);
+    }
+
+    /// <summary>True when messages for a node should go to the address at which it has just answered.</summary>
+    private bool TakesAddress(NodeCard card, string address)
+    {
+        var heard = _heard.GetValueOrDefault(card.Name);
+        if (heard?.Address == address)
+            return true;
+
+        // A second process with the same name takes the place of a node that answers only when the root has recorded it.
+        var hasMoved = heard?.Card.Address != card.Address;
+        if (address == card.Address)
+            return SilenceOf(card.Name) > TicksInRound || (hasMoved && _copy.Node(card.Name)?.Card.IsSameRun(card) is true);
+
+        // The seed is a port mapping, or only a second name. So the node's own address gets a round to answer.
+        if (hasMoved)
+            AskOnce(card.Address);
+        if (heard is not null && SilenceOf(card.Name) <= TicksUntilRemapped)
+            return false;
+        _mappedFrom.TryAdd(card.Name, _tick + TicksInRound);
+        return _tick >= _mappedFrom[card.Name];
+    }
+
+    // A load balancer may lead to a node that has a connection already, and that node keeps only the later one. So it is avoided then.
+    private void ForgetOtherNodesAt(string address, NodeId answering)
+    {
+        var others = _heard.Values.Where(heard => heard.IsMapped && heard.Address == address).Select(heard => heard.Card.Name);
+        foreach (var other in others.Where(other => other != answering).ToList())
+        {
+            Forget(other);
+            if (SilenceOf(answering) < TicksUntilDown)
+                _mappedFrom[other] = _tick + TicksOfHaste;
+        }
+    }
+
+    private void Forget(NodeId node)
+    {
+        _heard.Remove(node);
+        settings.Network.Place(node, null);
     }
 
     // A census asks no client node. So this copy may have rows that the root has lost for good, and they would hide later ones.
@@ -168,11 +223,7 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
     {
         var view = owner.View;
         foreach (var gone in _heard.Keys.Where(node => SilenceOf(node) >= TicksUntilDown).Except(view.Nodes).ToList())
-        {
-            _heard.Remove(gone);
-            settings.Network.Place(gone, null);
-        }
-
+            Forget(gone);
         List<NodeId> up = [.. _heard.Keys.Where(node => SilenceOf(node) < TicksUntilDown)];
         var trouble = _tick - _trouble.At < TicksUntilDown ? _trouble.Line : "";
         if (up.Count == 0)
@@ -188,6 +239,12 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
     internal sealed record Want(Definition Group) : INoSerializationVerificationNeeded;
 
     internal sealed record Lacks(GroupId Group) : INoSerializationVerificationNeeded;
+
+    /// <summary>The last answer of a node, and the address through which this client reaches it.</summary>
+    private sealed record Contact(NodeCard Card, string Address, long At)
+    {
+        public bool IsMapped => Address != Card.Address;
+    }
 
     private sealed record Tick : INoSerializationVerificationNeeded;
 }

@@ -21,6 +21,11 @@ internal sealed record ClientView(RootCopy Copy, IReadOnlyList<NodeId> Up, strin
             .Select(node => node.Name).Union(Copy.Groups.Values.SelectMany(group => group.Nodes)).Order(),
     ];
 
+    /// <summary>Names the nodes that do not answer, with their addresses. It is the end of a message, and usually empty.</summary>
+    public string Unreached => Nodes.Except(Up).Select(node => $"{node} at {Copy.Node(node)?.Card.Address}").ToList() is [_, ..] silent
+        ? $"; this client does not reach {string.Join(", ", silent)}"
+        : "";
+
     /// <summary>Why no request can be sent to a group now; usually empty.</summary>
     public string WhyWaits(GroupId name) =>
         Up.Count == 0 ? Trouble
@@ -35,7 +40,8 @@ internal sealed record ClientView(RootCopy Copy, IReadOnlyList<NodeId> Up, strin
             return new NodesChanged([default], [default]) { WhyWaits = WhyWaits(name) };
         var holders = HoldersOf(name);
         List<NodeId> nodes = [.. Nodes.OrderBy(node => (!Up.Contains(node), !holders.Contains(node)))];
-        return new NodesChanged(nodes, holders.Count > 0 ? nodes.FindAll(holders.Contains) : nodes) { WhyWaits = WhyWaits(name) };
+        var asked = holders.Count > 0 ? nodes.FindAll(holders.Contains) : nodes;
+        return new NodesChanged(nodes, asked) { WhyWaits = WhyWaits(name), Unreached = Unreached };
     }
 
     public IReadOnlyList<NodeId> HoldersOf(GroupId name) => Copy.Group(Copy.PresentOf(name))?.Nodes ?? [];

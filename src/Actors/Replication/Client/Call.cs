@@ -34,6 +34,9 @@ internal sealed record NodesChanged(IReadOnlyList<NodeId> Nodes, IReadOnlyList<N
     /// <summary>Why a client node cannot reach the group; usually empty. Calls wait meanwhile, and fail with this text.</summary>
     public string WhyWaits { get; init; } = "";
 
+    /// <summary>Ends the error of a call without an answer. It names the nodes that a client node does not reach.</summary>
+    public string Unreached { get; init; } = "";
+
     /// <summary>How many of the first nodes are those of the group. 0 when that is unknown.</summary>
     public int Holders { get; init; }
 }

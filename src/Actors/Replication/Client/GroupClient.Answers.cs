@@ -279,7 +279,7 @@ internal sealed partial class GroupClient
     }
 
     private string WhyLate(Call call) =>
-        WhyWaits.Length > 0 ? WhyWaits : call.Number == 0 && _whyNoSession.Length > 0 ? _whyNoSession : "no answer in time";
+        WhyWaits.Length > 0 ? WhyWaits : call.Number == 0 && _whyNoSession.Length > 0 ? _whyNoSession : $"no answer in time{_unreached}";
 
     /// <summary>True when the target has been silent since it got <paramref name="call"/>, or the registration for which the call waits.</summary>
     private bool HasFoundSilence(Call call)

@@ -62,6 +62,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private Call? _registration;
     private string _whyNoSession = "";          // the last refusal to open a session
     private string _whyWaits = "";              // see NodesChanged
+    private string _unreached = "";
     private long _nextSequence = 1;
     private long _nextRead = 1;
     private long _number;                       // of the last message
@@ -137,6 +138,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     {
         var resumes = _whyWaits.Length > 0 && m.WhyWaits.Length == 0;
         (_nodes, _asked, _whyWaits, _holders) = (m.Nodes, m.Asked, m.WhyWaits, m.Holders);
+        _unreached = m.Unreached;
         if (resumes || !_nodes.Contains(_target) || (_home.IsNone && _runs.Count == 0))
             _target = _nodes[0];
         _outside.Clear();

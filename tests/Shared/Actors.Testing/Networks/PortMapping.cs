@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Actors.Tests.HostingTests;
+namespace Actors.Testing;
 
 /// <summary>Passes the connections of a public address on to a port of 127.0.0.1, as the host of a container does.</summary>
 internal sealed class PortMapping : IDisposable

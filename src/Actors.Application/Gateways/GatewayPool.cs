@@ -29,7 +29,8 @@ internal sealed class GatewayPool(string application, Func<long, bool> mayCall)
     {
         ({ } other, _) => $"the nodes run the application '{other}', and not '{application}': change the name or the seeds",
         (_, { Up: [] } view) => view.Trouble,
-        _ => "no node serves this client: it needs one of 0.4.0 or later that has entities or topics, and a quorum",
+        (_, var view) =>
+            $"no node serves this client: it needs one of 0.4.0 or later that has entities or topics, and a quorum{view?.Unreached}",
     };
 
     /// <summary>Why this client cannot call, or cannot hear one of its topics; usually null.</summary>

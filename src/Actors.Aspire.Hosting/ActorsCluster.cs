@@ -2,20 +2,27 @@ using Aspire.Hosting.ApplicationModel;
 
 namespace Aspire.Hosting;
 
-/// <summary>The nodes of <see cref="ActorsClusterExtensions.AddActorsCluster"/>.</summary>
-public sealed class ActorsCluster
+/// <summary>The result of <see cref="ActorsClusterExtensions.AddActorsCluster"/>, for <c>WithReference</c> and <c>WaitFor</c>.</summary>
+public sealed class ActorsCluster : IResourceBuilder<ActorsClusterResource>
 {
-    internal ActorsCluster(string name, IReadOnlyList<ReferenceExpression> seeds)
-    {
-        Name = name;
-        Seeds = seeds;
-    }
+    private readonly IResourceBuilder<ActorsClusterResource> _builder;
+
+    internal ActorsCluster(IResourceBuilder<ActorsClusterResource> builder) => _builder = builder;
 
     /// <summary>The setting <c>Actors:Cluster</c>.</summary>
-    public string Name { get; }
+    public string Name => Resource.ClusterName;
 
     /// <summary>One resource for each node, for further settings and references. Empty while Aspire publishes.</summary>
-    public IReadOnlyList<IResourceBuilder<ProjectResource>> Nodes { get; internal set; } = [];
+    public IReadOnlyList<IResourceBuilder<ProjectResource>> Nodes => Resource.Nodes;
 
-    internal IReadOnlyList<ReferenceExpression> Seeds { get; }
+    /// <inheritdoc/>
+    public IDistributedApplicationBuilder ApplicationBuilder => _builder.ApplicationBuilder;
+
+    /// <inheritdoc/>
+    public ActorsClusterResource Resource => _builder.Resource;
+
+    /// <inheritdoc/>
+    public IResourceBuilder<ActorsClusterResource> WithAnnotation<TAnnotation>(
+        TAnnotation annotation, ResourceAnnotationMutationBehavior behavior = ResourceAnnotationMutationBehavior.Append)
+        where TAnnotation : IResourceAnnotation => _builder.WithAnnotation(annotation, behavior);
 }

@@ -1,10 +1,12 @@
+using System.Text.Json.Nodes;
 using Aspire.Hosting.Testing;
 using PublicApiGenerator;
 using Xunit;
 
 namespace Actors.AppHost.Tests;
 
-/// <summary>Runs the sample of prices as three nodes and a front end. It needs the ports 24051 to 24053 and 28081 to 28083.</summary>
+/// <summary>Runs the sample of prices as three nodes and a front end.</summary>
+/// <remarks>It needs the ports 4051, 4052, 8081, 8082, 24051 to 24053 and 28081 to 28083.</remarks>
 public sealed class AppHostTests : IDisposable
 {
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("actors-aspire-");
@@ -53,14 +55,90 @@ public sealed class AppHostTests : IDisposable
     }
 
     [Fact]
-    public void Publishing_has_no_node_and_asks_for_a_seed()
+    public async Task Two_clusters_of_a_test_have_their_own_ports_and_folders_and_a_front_end_waits_for_its_cluster()
     {
-        var builder = DistributedApplication.CreateBuilder(["--operation", "publish"]);
+        await using var builder = DistributedApplicationTestingBuilder.Create();
+        var shop = builder.AddActorsCluster<Projects.Actors_Prices>("shop", nodes: 1);
+        var stock = builder.AddActorsCluster<Projects.Actors_Prices>("stock", nodes: 1);
+        shop.Nodes[0].WithExplicitStart();
+        AddFrontEnd(builder, "shop").WithReference(shop).WaitFor(shop);
+        var app = await builder.BuildAsync();
+        string[] folders;
+        await using (app)
+        {
+            var starting = app.StartAsync(_limit.Token);
+            await app.ResourceNotifications.WaitForResourceHealthyAsync("stock-cluster", _limit.Token);
+            await app.ResourceNotifications.WaitForResourceAsync("shop", KnownResourceStates.Waiting, _limit.Token);
 
-        AddShop(builder);
+            Assert.True((await app.ResourceCommands.ExecuteCommandAsync("shop-n1", KnownResourceCommands.StartCommand)).Success);
 
-        Assert.Equal("web", Assert.Single(builder.Resources.OfType<ProjectResource>()).Name);
-        Assert.Contains(builder.Resources.OfType<ParameterResource>(), parameter => parameter.Name == "shop-seed");
+            await starting;
+            await app.ResourceNotifications.WaitForResourceHealthyAsync("shop", _limit.Token);
+            using var web = app.CreateHttpClient("shop");
+            Assert.Equal("1", await (await web.PostAsync("/prices/p/1", content: null)).Content.ReadAsStringAsync());
+            folders = [FolderOf("shop-n1"), FolderOf("stock-n1")];
+            Assert.All(folders, folder => Assert.True(Directory.Exists(folder) && !folder.StartsWith(builder.AppHostDirectory), folder));
+
+            Assert.True((await app.ResourceCommands.ExecuteCommandAsync("stock-n1", KnownResourceCommands.StopCommand)).Success);
+            await app.ResourceNotifications.WaitForResourceAsync(stock.Resource.Name, KnownResourceStates.Exited, _limit.Token);
+        }
+
+        Assert.DoesNotContain(folders, Directory.Exists);
+
+        string FolderOf(string node) => app.ResourceNotifications.TryGetCurrentState(node, out var state)
+            ? state.Snapshot.EnvironmentVariables.Single(variable => variable.Name == "Actors__DataDirectory").Value!
+            : throw new KeyNotFoundException(node);
+    }
+
+    [Fact]
+    public async Task A_cluster_keeps_its_data_when_its_nodes_get_other_ports()
+    {
+        foreach (var price in (string[])["1", "2"])
+        {
+            await using var builder = DistributedApplicationTestingBuilder.Create();
+            var shop = builder.AddActorsCluster<Projects.Actors_Prices>("shop", dataDirectory: _data.FullName);
+            AddFrontEnd(builder, "web").WithReference(shop).WaitFor(shop);
+            await using var app = await builder.BuildAsync();
+            await app.StartAsync(_limit.Token);
+            await app.ResourceNotifications.WaitForResourceHealthyAsync("web", _limit.Token);
+
+            using var web = app.CreateHttpClient("web");
+            Assert.Equal(price, await (await web.PostAsync("/prices/p/1", content: null)).Content.ReadAsStringAsync());
+        }
+    }
+
+    [Fact]
+    public void Outside_a_test_only_the_first_cluster_has_the_usual_ports()
+    {
+        var builder = DistributedApplication.CreateBuilder();
+
+        var shop = builder.AddActorsCluster<Projects.Actors_Prices>("shop", nodes: 2);
+        var stock = builder.AddActorsCluster<Projects.Actors_Prices>("stock", nodes: 2);
+
+        Assert.Equal([4051, 4052, 8081, 8082], PortsOf(shop));
+        Assert.Empty(PortsOf(stock));
+
+        static IEnumerable<int> PortsOf(ActorsCluster cluster) => cluster.Nodes
+            .SelectMany(node => node.Resource.Annotations.OfType<EndpointAnnotation>()).Select(each => each.Port).OfType<int>().Order();
+    }
+
+    [Fact]
+    public async Task Publishing_has_no_node_and_asks_for_a_seed_and_a_TLS_folder()
+    {
+        var file = Path.Combine(_data.FullName, "manifest.json");
+        var builder = DistributedApplication.CreateBuilder(
+            ["--operation", "publish", "--publisher", "manifest", "--output-path", file, "--Parameters:shop-tls-folder=/certs"]);
+        var shop = AddShop(builder);
+        AddFrontEnd(builder, "own").WithEnvironment("Actors__Tls__Folder", "/own").WithReference(shop);
+
+        await builder.Build().RunAsync(_limit.Token);
+
+        var resources = JsonNode.Parse(File.ReadAllText(file))!["resources"]!.AsObject();
+        Assert.Equal(["own", "shop-seed", "shop-tls-folder", "web"], resources.Select(resource => resource.Key).Order());
+        Assert.Equal("{shop-seed.value}", (string?)resources["web"]!["env"]!["Actors__Seeds__0"]);
+        Assert.Equal("{shop-tls-folder.value}", (string?)resources["web"]!["env"]!["Actors__Tls__Folder"]);
+        Assert.Equal("/certs", (string?)resources["shop-tls-folder"]!["inputs"]!["value"]!["default"]!["value"]);
+        Assert.Equal("/own", (string?)resources["own"]!["env"]!["Actors__Tls__Folder"]);
     }
 
     [Fact]
@@ -71,10 +149,14 @@ public sealed class AppHostTests : IDisposable
         Assert.Equal(File.ReadAllText("PublicApi.approved.txt").TrimEnd(), api.TrimEnd(), ignoreLineEndingDifferences: true);
     }
 
-    private void AddShop(IDistributedApplicationBuilder builder)
+    private static IResourceBuilder<ProjectResource> AddFrontEnd(IDistributedApplicationBuilder builder, string name) => builder
+        .AddProject<Projects.Actors_Prices>(name).WithEnvironment("FrontEnd", "true")
+        .WithHttpEndpoint().WithHttpHealthCheck("/healthz/ready");
+
+    private ActorsCluster AddShop(IDistributedApplicationBuilder builder)
     {
         var shop = builder.AddActorsCluster<Projects.Actors_Prices>("shop", 3, port: 24051, dashboardPort: 28081, _data.FullName);
-        builder.AddProject<Projects.Actors_Prices>("web")
-            .WithEnvironment("FrontEnd", "true").WithReference(shop).WithHttpEndpoint().WithHttpHealthCheck("/healthz/ready");
+        AddFrontEnd(builder, "web").WithReference(shop).WaitFor(shop);
+        return shop;
     }
 }

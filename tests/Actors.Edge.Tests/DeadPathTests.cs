@@ -50,6 +50,56 @@ public sealed class DeadPathTests
     }
 
     [Theory]
+    [InlineData("")]
+    [InlineData("shield = us")]
+    public void Cached_reads_go_through_another_region_while_the_path_takes_connections_and_never_answers(string settings)
+    {
+        using var network = new TestNetwork($"origin-timeout = 1 s, {settings}");
+        network.LatencyMs = asked => America.Contains(asked.Edge) ? 60_000 : 20;
+        Assert.InRange(Miss(network, rounds: 12).Count(answer => answer == "504"), 2, 2 * America.Length);
+
+        Assert.Equal(["old"], Miss(network, rounds: 8).Distinct());
+        Assert.DoesNotContain(network.Asked, asked => America.Contains(asked.Edge));
+
+        network.LatencyMs = _ => 20;
+        network.Wait(31);
+        Miss(network, rounds: 8);
+        Assert.Equal(settings == "shield = us" ? 16 : 8, network.Asked.Count(asked => America.Contains(asked.Edge)));
+    }
+
+    [Fact]
+    public void Cached_reads_stay_in_their_region_when_they_time_out_in_the_other_one_too()
+    {
+        using var network = new TestNetwork("origin-timeout = 1 s") { LatencyMs = _ => 60_000 };
+        Miss(network, rounds: 12);
+        network.Asked.Clear();
+
+        network.Get("e4", "/next");
+
+        Assert.Contains(Assert.Single(network.Asked).Edge, America);
+    }
+
+    [Fact]
+    public void Slow_pages_and_long_polls_on_cached_paths_send_no_write_abroad()
+    {
+        using var network = new TestNetwork("methods = all, origin-timeout = 10 s");
+        network.LatencyMs = asked => asked.Target.StartsWith("/slow", StringComparison.Ordinal) ? 60_000 : 20;
+        for (var i = 0; i < 12; i++)
+        {
+            network.Get("e1", $"/quick{i}");
+            network.GetAtOnce(America, $"/slow{i}");
+        }
+
+        foreach (var edge in America)
+        {
+            Assert.True(network.Send(edge, "POST", "/order").IsSuccessStatusCode);
+            Assert.Equal(edge, network.Asked[^1].Edge);
+        }
+
+        Assert.Empty(network.StatusOf("e4").Warnings);
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void Closed_long_polls_and_slow_pages_start_no_detour(bool viewerLeaves)

@@ -15,7 +15,7 @@ internal sealed class Detours(NetworkNode node, Follower follower, Origins origi
     /// <summary>For a fetch: a region through which the origin answers at least a fifth sooner than on the direct path.</summary>
     public string? RegionFor(Behavior behavior)
     {
-        var own = origins.AreUnreachable(behavior.Origins) ? double.MaxValue : origins.LatencyOf(behavior.Origins);
+        var own = origins.FailCachedReads(behavior.Origins) ? double.MaxValue : origins.LatencyOf(behavior.Origins);
         if (!behavior.TakesDetours || own is not (> LeastGainMs and var direct))
             return null;
         var ways = from edge in Abroad()
@@ -23,16 +23,20 @@ internal sealed class Detours(NetworkNode node, Follower follower, Origins origi
                    where both <= Math.Min(0.8 * direct, direct - LeastGainMs)
                    orderby both
                    select edge;
-        var untried = origins.AreUnreachable(behavior.Servers) ? Around(behavior.Servers) : [];
+        var untried = origins.FailCachedReads(behavior.Servers) ? Around(behavior.Servers, isCachedRead: true) : [];
         return ways.Concat(untried).FirstOrDefault()?.Address.Region;
     }
 
     /// <summary>Asks the origin, directly or through a relay. A write takes both ways only if none of it has left on the first.</summary>
     public async Task<HttpResponseMessage> SendAsync(OutgoingRequest request, Visit visit, CancellationToken cancellation)
     {
-        if (origins.AreUnreachable(visit.Route.Behavior.Servers) && RelayFor(request, visit.Route) is { } relay)
+        var servers = visit.Route.Behavior.Servers;
+        var wouldFail = Origins.IsCachedRead(request, visit.Route.Behavior)
+            ? origins.FailCachedReads(servers)
+            : origins.AreUnreachable(servers);
+        if (wouldFail && RelayFor(request, visit.Route) is { } relay)
             return await neighbours.RelayAsync(request, visit, relay, cancellation);
-        if (request.Headers.Expect.Count > 0 && origins.AreDoubtful(visit.Route.Behavior.Servers))
+        if (request.Headers.Expect.Count > 0 && origins.AreDoubtful(servers))
             request.Headers.Expect = default;       // see Blame.IsUnsent
         try
         {
@@ -54,7 +58,7 @@ internal sealed class Detours(NetworkNode node, Follower follower, Origins origi
         node.Edges.All.Where(edge => edge.TakesWork && edge.Address.Region != node.Settings.Region);
 
     /// <summary>The edges of other regions that may reach a server, the best region first. None when the origin is down for all.</summary>
-    private IEnumerable<WatchedEdge> Around(IReadOnlyList<string> servers)
+    private IEnumerable<WatchedEdge> Around(IReadOnlyList<string> servers, bool isCachedRead)
     {
         return from region in Abroad().GroupBy(edge => edge.Address.Region)
                let known = region.Min(edge => TimeThrough(edge, servers))
@@ -64,12 +68,13 @@ internal sealed class Detours(NetworkNode node, Follower follower, Origins origi
                where !IsCutOff(edge)
                select edge;
 
-        bool IsCutOff(WatchedEdge edge) => edge.Report!.DeadPaths is { } dead && servers.All(dead.Contains);
+        bool IsCutOff(WatchedEdge edge) => servers.All(server =>
+            edge.Report!.DeadPaths?.Contains(server) is true || (isCachedRead && edge.Report.HungPaths?.Contains(server) is true));
     }
 
     /// <summary>A relay with other settings would refuse. gRPC needs HTTP/2, which edges do not speak with each other.</summary>
     private WatchedEdge? RelayFor(OutgoingRequest request, Route route) => !route.Behavior.TakesDetours || request.NeedsHttp2
         ? null
-        : Around(route.Behavior.Servers)
+        : Around(route.Behavior.Servers, Origins.IsCachedRead(request, route.Behavior))
             .FirstOrDefault(edge => edge.Report!.DeadPaths is not null && follower.Sites.IsAt(edge.Name, route.Site));
 }

@@ -24,6 +24,7 @@ internal sealed class Origins(
 
     private readonly Lock _gate = new();
     private readonly DeadPaths _dead = new();
+    private readonly DeadPaths _hung = new();       // for cached reads alone, whether the origin takes connections or not
     private readonly Chooser<string> _chooser = new(random);
     private readonly Dictionary<string, (TimeSpan Latency, TimeSpan At)> _fastest = [];
     private readonly Buckets _buckets = new(settings.Buckets);
@@ -33,6 +34,8 @@ internal sealed class Origins(
     public PathChecks? PathChecks { get; init; }
 
     private TimeSpan Now => time.GetElapsedTime(0);
+
+    public static bool IsCachedRead(OutgoingRequest request, Behavior behavior) => request.MayRepeat && behavior.Cache.IsCached;
 
     /// <summary>The fastest recent answer of each origin, in milliseconds. Slower answers show the origin's work rather than the path.</summary>
     public Dictionary<string, double> Latencies()
@@ -65,6 +68,13 @@ internal sealed class Origins(
 
     /// <summary>None of these origins answers this edge at the moment.</summary>
     public bool AreUnreachable(IReadOnlyList<string> origins) => origins.All(origin => _dead.Contains(origin, Now));
+
+    /// <inheritdoc cref="Peers.EdgeReport.HungPaths"/>
+    public string[] Hung() => _hung.All(Now);
+
+    /// <summary>A cached read would get no answer from any of these origins at the moment.</summary>
+    public bool FailCachedReads(IReadOnlyList<string> origins) =>
+        origins.All(origin => _dead.Contains(origin, Now) || _hung.Contains(origin, Now));
 
     /// <summary>A request that changes something, or that has a body, goes to another origin only if none of it was sent.</summary>
     public async Task<HttpResponseMessage> SendAsync(OutgoingRequest request, Visit visit, CancellationToken cancellation)
@@ -142,6 +152,7 @@ internal sealed class Origins(
     {
         var (behavior, began, isBucket) = (visit.Route.Behavior, Now, OriginAddress.IsBucket(origin));
         var chooser = behavior.Servers.Count > 1 ? _chooser : null;
+        var hung = IsCachedRead(request, behavior) ? _hung : null;
         if (isBucket && Buckets.Refusal(request.Method, visit.OriginPath) is { } refusal)
         {
             Cancelled();
@@ -159,8 +170,10 @@ internal sealed class Origins(
                 : For(origin, request, visit);
             server = message.RequestUri;
             _dead.Tried(origin, began);
+            hung?.Tried(origin, began);
             var response = await send(message, origin, limit.Token);
             _dead.Answered(origin);
+            hung?.Answered(origin);
             if ((int)response.StatusCode is >= 502 and <= 504)
                 Failed($"status {(int)response.StatusCode}");
             else
@@ -189,12 +202,15 @@ internal sealed class Origins(
         }
 
         // A slow page, a long poll and a reset by the origin look like a dead path. A new connection tells them apart.
+        // It cannot show a hung proxy or a wrong MTU. So cached reads, which lose little abroad, go by their time-outs alone.
         void JudgePath(Exception error)
         {
             var pause = limit.IsCancellationRequested ? Memory : ConnectPause;
             var isSilent = limit.IsCancellationRequested || (request.MayRepeat && Blame.IsCut(error));
+            if (limit.IsCancellationRequested && hung is not null)
+                Missed(hung, origin, pause);
             if (Blame.IsUnreached(error))
-                Missed(origin, pause);
+                Missed(_dead, origin, pause);
             else if (isSilent && server is not null)
                 CheckPath(origin, server, pause);
         }
@@ -230,16 +246,16 @@ internal sealed class Origins(
         if (works)
             _dead.Answered(origin);
         else
-            Missed(origin, pause);
+            Missed(_dead, origin, pause);
     });
 
     /// <summary>Other regions take their detours by the latencies of this edge, so it reports none for a dead path.</summary>
-    private void Missed(string origin, TimeSpan pause)
+    private void Missed(DeadPaths paths, string origin, TimeSpan pause)
     {
-        _dead.Missed(origin, Now, pause);
+        paths.Missed(origin, Now, pause);
         lock (_gate)
         {
-            if (_dead.Contains(origin, Now))
+            if (paths.Contains(origin, Now))
                 _fastest.Remove(origin);
         }
     }

@@ -39,6 +39,9 @@ internal sealed record EdgeReport(
     /// <summary>The origins that give the edge no answer. Null from an older program, which relays no requests either.</summary>
     public IReadOnlyList<string>? DeadPaths { get; init; }
 
+    /// <summary>The origins at which the edge's reads of cached paths time out. Null from an older program.</summary>
+    public IReadOnlyList<string>? HungPaths { get; init; }
+
     /// <summary>The edge has no settings, so it serves nothing.</summary>
     public bool IsJoining { get; init; }
 

@@ -145,6 +145,7 @@ internal sealed class EdgeNode : IEdge
             Domain = _node.Settings.Domain,
             Weight = _node.Settings.Self!.Weight,
             DeadPaths = _upstream.Origins.Unreachable(),
+            HungPaths = _upstream.Origins.Hung(),
         };
     }
 

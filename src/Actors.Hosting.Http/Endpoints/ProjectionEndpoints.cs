@@ -18,9 +18,9 @@ internal sealed record ProjectionEntry(string Name, string Source, IReadOnlyList
     {
         var states = Slices.CountBy(slice => slice.State).ToList();
         var words = states is [var same] ? same.Key : string.Join(", ", states.Select(each => $"{each.Value} {each.Key}"));
-        var lag = Slices.Select(slice => slice.LagSeconds).DefaultIfEmpty().Max().ToString("0.###", CultureInfo.InvariantCulture);
+        var lag = Slices.MaxBy(slice => (slice.IsLagUnknown, slice.LagSeconds))?.LagText() ?? "0 s";
         var error = Slices.OrderBy(slice => slice.State is "running").FirstOrDefault(slice => slice.Error.Length > 0)?.Trouble();
-        return $"projection {Name}: {words}, lag {lag} s" + (error is null ? "" : $": {error}");
+        return $"projection {Name}: {words}, lag {lag}" + (error is null ? "" : $": {error}");
     }
 }
 
@@ -30,6 +30,10 @@ internal sealed record SliceEntry(string State, string Node, string Offset, doub
     public bool WillRetry { get; init; }
 
     public bool HasMissedEvents { get; init; }
+
+    public bool IsLagUnknown { get; init; }
+
+    public string LagText() => IsLagUnknown ? "unknown" : LagSeconds.ToString("0.### s", CultureInfo.InvariantCulture);
 
     public string Trouble() => WillRetry ? $"{Error} (it will try again)" : Error;
 }
@@ -205,5 +209,6 @@ internal static class ProjectionEndpoints
     {
         WillRetry = slice.WillRetry,
         HasMissedEvents = slice.HasMissedEvents,
+        IsLagUnknown = slice.IsLagUnknown,
     };
 }

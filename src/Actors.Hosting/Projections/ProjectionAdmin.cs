@@ -146,12 +146,21 @@ public sealed class ProjectionAdmin
         };
         if (slice.HasMissedEvents)
             error = error.Length == 0 ? MissedEvents : $"{error}; {MissedEvents}";
-        return new SliceStatus(state, slice.Node, slice.Report?.Offset ?? "", slice.Report?.Lag ?? TimeSpan.Zero, slice.Skipped, error)
+        var lag = LagOf(slice);
+        return new SliceStatus(state, slice.Node, slice.Report?.Offset ?? "", lag ?? TimeSpan.Zero, slice.Skipped, error)
         {
+            IsLagUnknown = lag is null,
             WillRetry = state is ProjectionState.Stopped && (slice.IsRetry || slice.RetryAt is not null),
             HasMissedEvents = slice.HasMissedEvents,
         };
     }
+
+    // The report of an earlier turn stays for its offset. A program before 0.5.0 reports zero when an error keeps it from reading.
+    private static TimeSpan? LagOf(SliceRecord slice) => slice.Report switch
+    {
+        null or { Lag.Ticks: < 0 } or { Lag.Ticks: 0, Error.Length: > 0 } => null,
+        var report => report.Turn.Number == slice.Turn ? report.Lag : null,
+    };
 
     private async Task<string[]> LivingWorkersAsync(string name, ProjectionRecord record, CancellationToken cancellation)
     {

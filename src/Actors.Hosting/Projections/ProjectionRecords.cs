@@ -118,7 +118,11 @@ internal sealed record Turn(int Slice, long Number, ProjectionState Task)
     public bool IsRetry { get; init; }
 }
 
-internal sealed record SliceReport(Turn Turn, string Offset, TimeSpan Lag, string Error);
+internal sealed record SliceReport(Turn Turn, string Offset, TimeSpan Lag, string Error)
+{
+    /// <summary>A member of its own would be lost on replicas of an earlier version, so that their state would differ.</summary>
+    public static readonly TimeSpan UnknownLag = TimeSpan.FromTicks(-1);
+}
 
 internal sealed record WorkerRecord(string Node, ProjectionShape Shape, DateTimeOffset Seen)
 {

@@ -32,7 +32,7 @@ public sealed record ProjectionStatus(string Name, string Source, IReadOnlyList<
 /// <param name="State">What it does.</param>
 /// <param name="Node">The node that runs it; empty when none does.</param>
 /// <param name="Offset">The offset of its last event, with a number for each group of the journal; empty before the first one.</param>
-/// <param name="Lag">The age of the oldest event that waits for it; zero when none does.</param>
+/// <param name="Lag">The age of the oldest event that waits for it; zero when none does, and with <see cref="IsLagUnknown"/>.</param>
 /// <param name="Skipped">The number of events that it has skipped since the last rebuild.</param>
 /// <param name="Error">Why it does not run, or else why it skipped the last of those events, and if it has missed any.</param>
 public sealed record SliceStatus(ProjectionState State, string Node, string Offset, TimeSpan Lag, long Skipped, string Error)
@@ -42,4 +42,7 @@ public sealed record SliceStatus(ProjectionState State, string Node, string Offs
 
     /// <summary>True when events were deleted and removed before it had read them. It stays so until a rebuild.</summary>
     public bool HasMissedEvents { get; init; }
+
+    /// <summary>True when events may wait that it has not seen, because it has no node or has not read the journal lately.</summary>
+    public bool IsLagUnknown { get; init; }
 }

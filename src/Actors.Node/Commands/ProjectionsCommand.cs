@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
@@ -111,7 +110,7 @@ internal static class ProjectionsCommand
         ["projection", "source", "slice", "state", "node", "offset", "lag", "skipped", "error"],
         .. projections.SelectMany(projection => projection.Slices.Select((slice, index) => Cells(
             projection.Name, projection.Source, TextTable.Number(index), slice.State, slice.Node, slice.Offset,
-            slice.LagSeconds.ToString("0.### s", CultureInfo.InvariantCulture), TextTable.Number(slice.Skipped), slice.Trouble()))),
+            slice.LagText(), TextTable.Number(slice.Skipped), slice.Trouble()))),
     ]);
 
     private static string[] Cells(params string[] texts) => Array.ConvertAll(texts, text => text is "" ? "-" : EscapedText.Escape(text));

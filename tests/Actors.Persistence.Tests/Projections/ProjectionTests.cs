@@ -17,7 +17,7 @@ public sealed class ProjectionTests : ProjectionNode
     private TypedGroup<string, long> Model => new(new RequiredGroup<Counts>(Sys).Group);
 
     [Fact, Gate]
-    public async Task A_state_machine_counts_tagged_events_and_does_not_read_while_none_comes()
+    public async Task A_state_machine_counts_tagged_events_and_reads_only_for_its_lag_while_none_comes()
     {
         More = akka => akka.WithProjection<Counts>(Name, Source.Tag("7"));
         await StartAsync();
@@ -26,10 +26,11 @@ public sealed class ProjectionTests : ProjectionNode
 
         await SliceAsync(slice => slice == new SliceStatus(ProjectionState.Running, "n1", "37", TimeSpan.Zero, 0, ""));
         await CountedAsync(3);
-        var reads = await ReadsAsync();
-        await WriteAsync("a", 38, 5);
+        var (start, reads) = (TimeProvider.System.GetTimestamp(), await ReadsAsync());
+        for (var number = 38; number < 47; number++)
+            await WriteAsync("a", number, 1);
         await Task.Delay(ProjectionControl.BeatInterval * 1.2);
-        Assert.Equal(reads, await ReadsAsync());
+        Assert.InRange(await ReadsAsync() - reads, 0, 1 + (int)(TimeProvider.System.GetElapsedTime(start) / EventFeed.LongestWait));
 
         async Task<long> ReadsAsync() => (await Replication.StatusAsync(new("persistence"), Limit))[0].Load.Reads;
     }

@@ -23,6 +23,7 @@ public sealed class RestTests : IDisposable
     private readonly Dictionary<NodeId, ClusterNode> _nodes = [];
     private readonly Dictionary<NodeId, ProjectionWorker> _workers = [];
     private readonly HashSet<NodeId> _withoutWorker = [];
+    private NodeId[] _journalNodes = Nodes;
 
     public void Dispose() => _simulation.Dispose();
 
@@ -84,6 +85,44 @@ public sealed class RestTests : IDisposable
         Assert.Equal("no node with this projection is up", Run(admin.StatusAsync(Name)).Slices[0].Error);
     }
 
+    [Fact]
+    public void The_lag_of_a_slice_without_a_node_is_unknown()
+    {
+        _withoutWorker.UnionWith(Nodes[..2]);
+        Begin();
+        Assert.All(Slices(), slice => Assert.Equal((TimeSpan.Zero, false), (slice.Lag, slice.IsLagUnknown)));
+
+        _simulation.Node(Nodes[2]).Crash();
+        _simulation.RunFor(TimeSpan.FromSeconds(50));
+
+        Assert.All(Slices(), slice => Assert.True(slice.IsLagUnknown));
+    }
+
+    [Fact]
+    public void The_lag_is_unknown_while_the_journal_cannot_be_read_and_zero_again_afterwards()
+    {
+        _journalNodes = [Nodes[2]];
+        _withoutWorker.Add(Nodes[2]);
+        Begin();
+        var cut = _simulation.Network.Isolate(Nodes[2]);
+
+        for (var seconds = 10; seconds <= 50; seconds += 10)
+        {
+            _simulation.RunFor(TimeSpan.FromSeconds(10));
+            Assert.All(Slices(), slice => Assert.True(slice.IsLagUnknown, $"after {seconds} s: {slice}"));
+        }
+
+        cut.End();
+        _simulation.RunFor(TimeSpan.FromSeconds(30));
+        Assert.All(Slices(), slice => Assert.Equal((TimeSpan.Zero, false), (slice.Lag, slice.IsLagUnknown)));
+    }
+
+    private IReadOnlyList<SliceStatus> Slices()
+    {
+        var node = _nodes[Nodes[0]];
+        return Run(new ProjectionAdmin(node.Connect(ProjectionControl.Group), node.Time).StatusAsync(Name)).Slices;
+    }
+
     private void Begin()
     {
         _simulation.Network.ReplicaName = _ => ReplicationNode.Name;
@@ -127,7 +166,11 @@ public sealed class RestTests : IDisposable
         var parts = SimParts.Of(context, Nodes) with { Disk = SimParts.DiskOf(_simulation, context) };
         var node = _nodes[context.Id] = new DiskNode(parts,
         [
-            Group(Journal, () => new JournalMachine()),
+            Group(Journal, () => new JournalMachine()) with
+            {
+                InitialMembers = _journalNodes,
+                MinInView = Math.Min(2, _journalNodes.Length),
+            },
             Group(Model, () => new EventCounter()),
             Group(ProjectionControl.Group, () => new ProjectionControl { Time = parts.Time }),
         ]);

@@ -5,7 +5,10 @@ import { html, keyed, say, set } from "./dom.js";
 import { element } from "./paged.js";
 import { age, duration } from "./words.js";
 
-/** @typedef {{ state: string, node: string, lagSeconds: number, error: string, willRetry?: boolean, hasMissedEvents?: boolean }} Slice */
+/**
+ * @typedef {{ state: string, node: string, lagSeconds: number, isLagUnknown?: boolean, error: string, willRetry?: boolean,
+ *   hasMissedEvents?: boolean }} Slice
+ */
 /** @typedef {{ name: string, source: string, slices: Slice[] }} Projection */
 /** @typedef {{ title: string, source: string, slice: Slice }} Row */
 
@@ -69,7 +72,7 @@ function update(shown, { source, slice }) {
   say(state, slice.willRetry ? `${slice.state}, will try again` : slice.state);
   set(state, { "data-tone": TONES[slice.state] ?? "info" });
   say(node, slice.node || "–");
-  say(lag, lagOf(slice.lagSeconds));
+  say(lag, slice.isLagUnknown ? "unknown" : lagOf(slice.lagSeconds));
   say(error, slice.error);
   set(error, { "data-tone": slice.hasMissedEvents ? "warn" : null });
 }

@@ -8,26 +8,36 @@ namespace Actors.Persistence.Projections;
 internal sealed class EventFeed(
     ProjectionParts parts, JournalGroups journal, Subscriber subscriber, SlicePlan plan, long[] reached, Func<Task> onMissed)
 {
+    /// <summary>A feed without news reads again after this time. The news come from one replica, which may be behind or cut off.</summary>
+    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
+
     private const int MaxBytes = 4 << 20;
 
     /// <summary>The pause of a feed that keeps up with a busy journal. Each batch costs a read and a commit, however small it is.</summary>
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>A read that has found the end of a group proves a lag of zero for this long.</summary>
+    private static readonly TimeSpan EndLasts = TimeSpan.FromSeconds(5);
+
     private readonly Lock _lock = new();
     private readonly Lock _order = new();       // events enter the queue in the order of their offsets
     private readonly Queue<PendingEvent> _events = [];
+    private readonly long?[] _endSeenAt = new long?[journal.Count];     // for each group, when the last read began that has found its end
     private TaskCompletionSource? _changed;
     private Exception? _failure;
     private long _bytes;
-    private int _groupsAtEnd;       // those that have been read to their end at least once
 
-    /// <summary>The <see cref="PendingEvent.Timestamp"/> of the next event; null when none waits.</summary>
-    public long? WaitsSince
+    /// <summary>The age of the oldest event that waits. Null when there is none here, but the journal may have some.</summary>
+    public TimeSpan? Lag
     {
         get
         {
             lock (_lock)
-                return _events.TryPeek(out var next) ? next.Timestamp : null;
+            {
+                if (_events.Count > 0)
+                    return new TimeSpan(Math.Max(0, parts.Time.GetUtcNow().UtcTicks - _events.Min(pending => pending.Timestamp)));
+                return _failure is null && Array.TrueForAll(_endSeenAt, IsRecent) ? TimeSpan.Zero : null;
+            }
         }
     }
 
@@ -40,7 +50,7 @@ internal sealed class EventFeed(
     /// <summary>Waits for the first reads. True when they have found no event.</summary>
     public async Task<bool> IsEmptyAsync(CancellationToken stop)
     {
-        await UntilAsync(() => _events.Count > 0 || _failure is not null || _groupsAtEnd == journal.Count, stop).ConfigureAwait(false);
+        await UntilAsync(() => _events.Count > 0 || _failure is not null || !_endSeenAt.Contains(null), stop).ConfigureAwait(false);
         lock (_lock)
             return _events.Count == 0 && _failure is null;
     }
@@ -65,11 +75,12 @@ internal sealed class EventFeed(
         {
             var (tag, client) = (parts.Source.TagName, await journal.ReaderAsync(group).ConfigureAwait(false));
             var listener = parts.NewsOf(client.Group).Listen(Topics.OfTag(tag), stop);
-            for (var (after, wasAtEnd) = (reached[group], false); ;)
+            for (var after = reached[group]; ;)
             {
                 await RoomAsync(stop).ConfigureAwait(false);
                 var news = listener.NextAsync();
                 stop.ThrowIfCancellationRequested();
+                var askedAt = parts.Time.GetTimestamp();
                 var page = await client.ReadSliceAsync(subscriber, tag, after, long.MaxValue).ConfigureAwait(false);
                 await journal.ReaderAsync(group).ConfigureAwait(false);     // the first write may have fixed another number of groups
                 if (page.MissesEvents)
@@ -78,12 +89,11 @@ internal sealed class EventFeed(
                 after = page.Seen;
                 if (after < page.Last)
                     continue;
-                if (!wasAtEnd)
-                    Change(() => _groupsAtEnd++);
-                wasAtEnd = true;
+                Change(() => _endSeenAt[group] = askedAt);
                 if (page.Events.Count > 1)
                     await parts.PauseAsync(BusyPause, stop).ConfigureAwait(false);
-                await news.ConfigureAwait(false);
+                await news.WaitAsync(LongestWait, parts.Time, CancellationToken.None)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
         catch (Exception e)
@@ -91,6 +101,8 @@ internal sealed class EventFeed(
             Change(() => _failure ??= e);
         }
     }
+
+    private bool IsRecent(long? timestamp) => timestamp is { } at && parts.Time.GetElapsedTime(at) <= EndLasts;
 
     // A feed that was stopped may be behind its successor, and misses only what that one has committed.
     private Task MissedAsync(CancellationToken stop)

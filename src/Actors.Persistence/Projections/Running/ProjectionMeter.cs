@@ -13,7 +13,7 @@ internal static class ProjectionMeter
     {
         Gauge(
             "actors.projection.lag", "s", "The age of the oldest event that waits for a slice on this node",
-            runs => runs.Select(run => run.Lag.TotalSeconds).DefaultIfEmpty().Max());
+            LagOf);
         Gauge("actors.projection.slices", "{slice}", "The slices on this node", runs => runs.Count);
         Gauge("actors.projection.failing", "{slice}", "Those that retry or have stopped", runs => runs.Count(run => run.IsFailing));
     }
@@ -35,7 +35,20 @@ internal static class ProjectionMeter
     private static KeyValuePair<string, object?>[] TagsOf(ProjectionParts parts) =>
         [new("node", parts.Node), new("projection", parts.Name)];
 
-    private static void Gauge(string name, string unit, string description, Func<IReadOnlyList<SliceRun>, double> read) =>
+    /// <summary>Null in place of a zero that is not certain. A known lag stays, so that its alarm does.</summary>
+    private static double? LagOf(IReadOnlyList<SliceRun> runs)
+    {
+        var lags = runs.Select(run => run.Lag?.TotalSeconds).ToList();
+        var longest = lags.Max() ?? 0;
+        return longest == 0 && lags.Contains(null) ? null : longest;
+    }
+
+    private static void Gauge(string name, string unit, string description, Func<IReadOnlyList<SliceRun>, double?> read) =>
         Meter.CreateObservableGauge(
-            name, () => Living.Items.Select(worker => new Measurement<double>(read(worker.Runs), TagsOf(worker.Parts))), unit, description);
+            name,
+            () => from worker in Living.Items
+                  let value = read(worker.Runs)
+                  where value is not null
+                  select new Measurement<double>(value.Value, TagsOf(worker.Parts)),
+            unit, description);
 }

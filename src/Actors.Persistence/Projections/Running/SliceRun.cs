@@ -37,12 +37,14 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
 
     public Task Ended { get; private set; } = Task.CompletedTask;
 
-    public TimeSpan Lag => new(_feed?.WaitsSince is { } since ? Math.Max(0, parts.Time.GetUtcNow().UtcTicks - since) : 0);
+    /// <inheritdoc cref="EventFeed.Lag"/>
+    public TimeSpan? Lag => _feed?.Lag;
 
     public bool IsFailing => _error.Length > 0 || _isRetry || turn.Task is ProjectionState.Stopped;
 
     /// <summary>Null while there is nothing to say.</summary>
-    public SliceReport? Report => _offset is null && _error.Length == 0 ? null : new(turn, _offset ?? "", Lag, _error);
+    public SliceReport? Report =>
+        _offset is null && _error.Length == 0 ? null : new(turn, _offset ?? "", Lag ?? SliceReport.UnknownLag, _error);
 
     private CancellationToken Stopping => jobs.Stopping;
 

@@ -82,15 +82,17 @@ internal sealed class KeyspaceKeys(Keyspace keyspace) : IReplicatedGroup, IHasSh
     private async Task<GroupReply> ScanAsync(ScanShard scan, ReadMode mode, TimeSpan? timeout)
     {
         var (limit, start) = (timeout ?? keyspace.Timeout, keyspace.Time.GetTimestamp());
+        var age = TimeSpan.Zero;        // the page also says that the shards before it have no such keys
         while (true)
         {
             var query = scan.Encode();
             var reply = await keyspace.SendAsync(scan.From.ToArray(), timeout, (group, left) => group.QueryAsync(query, mode, left)).ConfigureAwait(false);
             if (reply.Outcome is not Outcome.Ok)
                 return reply;
+            age = reply.Age > age ? reply.Age : age;
             var (next, page) = Split(reply.Payload);
             if (next.IsEmpty || !KeyValueCodec.IsEmptyPage(page.Span))
-                return reply with { Payload = next.IsEmpty ? page : KeyValueCodec.WithMore(page) };
+                return reply with { Payload = next.IsEmpty ? page : KeyValueCodec.WithMore(page), Age = age };
             if (keyspace.Time.GetElapsedTime(start) > limit)
                 return new GroupReply(Outcome.Unavailable, default, 0, default, $"no key that begins with {KeyValueText.Describe(scan.Prefix.Span)} was found within {limit.TotalSeconds} s, and not all shards are read: a prefix with the whole shard key reads only one");
             scan = scan with { From = next };

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Actors.Membership;
@@ -18,6 +19,7 @@ public sealed class NearCopiesTests
     private readonly Keyspace _keyspace;
     private readonly ShiftedTime _time = new();
     private readonly NearCopies _copies;
+    private readonly ConcurrentQueue<TimeSpan> _ages = [];      // of the next answers of the shards
     private volatile bool _isCutOff;
     private int _refreshes;
     private Func<byte[], Task<GroupReply>> _fetch;
@@ -36,6 +38,17 @@ public sealed class NearCopiesTests
     }
 
     private KeyValueClient Keys => new(_keyspace.Keys);
+
+    [Fact]
+    public async Task A_stale_page_is_as_old_as_the_oldest_shard_that_it_has_passed()
+    {
+        foreach (var seconds in (int[])[1, 60, 2])
+            _ages.Enqueue(TimeSpan.FromSeconds(seconds));
+
+        var page = await Keys.ScanAsync(default, mode: ReadMode.Stale);
+
+        Assert.Equal(TimeSpan.FromSeconds(60), page.Age);
+    }
 
     [Fact]
     public async Task A_key_is_fetched_once_and_its_copy_follows_the_changes()
@@ -197,7 +210,9 @@ public sealed class NearCopiesTests
 
         public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) => inner.SubmitAsync(command, token, timeout);
 
-        public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) => inner.QueryAsync(query, mode, timeout);
+        public async Task<GroupReply> QueryAsync(
+            ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
+            await inner.QueryAsync(query, mode, timeout) with { Age = test._ages.TryDequeue(out var age) ? age : default };
 
         public IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) => WatchWithPositionsAsync(prefix, after, cancellation);
 

@@ -1,5 +1,9 @@
+using System.Globalization;
 using System.Text.Json;
+using Actors.Replication;
 using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
+using Actors.Sharding;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http;
@@ -8,7 +12,8 @@ namespace Actors.Hosting.Http;
 internal sealed record KeyEntry(string? Key, byte[]? KeyBase64, long Revision, string? Value, byte[]? ValueBase64);
 
 /// <summary>The form of a page, for the OpenAPI document.</summary>
-internal sealed record KeyPage(long Index, IReadOnlyList<KeyEntry> Entries, string? Next);
+/// <param name="Position">On the first page of a scan that is not stale: a watch after it misses no change.</param>
+internal sealed record KeyPage(long Index, IReadOnlyList<KeyEntry> Entries, string? Next, string? Position = null);
 
 /// <summary>
 /// <c>GET .../keys?prefix=&amp;after=&amp;limit=&amp;values=&amp;read=</c>: one page of entries, sorted by key. Each page is linearizable,
@@ -18,7 +23,8 @@ internal static class ScanEndpoint
 {
     private const int DefaultLimit = 100;
 
-    public static async Task GetAsync(HttpContext context, KeyValueClient group)
+    /// <param name="keyspace">Null for a group.</param>
+    public static async Task GetAsync(HttpContext context, KeyValueClient group, IKeyspace? keyspace)
     {
         var query = new Query(context, "prefix", "after", "limit", "values", "read");
         var prefix = query.Bytes("prefix");
@@ -26,9 +32,17 @@ internal static class ScanEndpoint
         var values = query.OneOf("values", "true", "false");
         var mode = KeysEndpoints.ReadModeOf(query);
 
-        var page = await group.ScanAsync(prefix, query.Bytes("after"), limit, keysOnly: values == "false", mode);
+        // A stale page may be older than any position that is known before it.
+        var after = query.Bytes("after");
+        var hasPosition = after.Length == 0 && mode is ReadMode.Linearizable or ReadMode.Barrier;
+        var isIndexEnough = keyspace is null || IsInOneShard(keyspace, prefix);
+        var position = hasPosition && !isIndexEnough ? await PositionAsync(keyspace!, prefix, context.RequestAborted) : null;
+
+        var page = await group.ScanAsync(prefix, after, limit, keysOnly: values == "false", mode);
         KeysEndpoints.Describe(context.Response, page, mode);
         KeysEndpoints.ThrowUnlessOk(page);
+        if (hasPosition && isIndexEnough)
+            position = page.Index.ToString(CultureInfo.InvariantCulture);
 
         context.Response.ContentType = "application/json";
         await using var json = new Utf8JsonWriter(context.Response.BodyWriter, TextOrBase64.Readable);
@@ -50,7 +64,26 @@ internal static class ScanEndpoint
             json.WriteString("next", $"{PathOf(context)}?prefix={RequestTarget.Encode(prefix)}&after={RequestTarget.Encode(page.Entries[^1].Key.Span)}&limit={limit}&values={values}&read={mode.ToString().ToLowerInvariant()}");
         else
             json.WriteNull("next");
+        if (position is not null)
+            json.WriteString("position", position);
         json.WriteEndObject();
+    }
+
+    /// <summary>True when all keys with the prefix have one shard key, so that their revisions can be compared.</summary>
+    internal static bool IsInOneShard(IKeyspace keyspace, byte[] prefix) =>
+        keyspace is Keyspace known && ShardKey.TryGetCommon(prefix, known.Order.Parts, out _);
+
+    /// <summary>Null when a shard does not answer. The page may not need that shard.</summary>
+    private static async Task<string?> PositionAsync(IKeyspace keyspace, byte[] prefix, CancellationToken cancellation)
+    {
+        try
+        {
+            return await keyspace.PositionAsync(prefix, cancellation);
+        }
+        catch (OperationFailedException)
+        {
+            return null;
+        }
     }
 
     /// <summary>The path without the prefix. A proxy may show another prefix to the client, which adds its own base URL.</summary>

@@ -30,7 +30,7 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
         // Without a position to resume after, the watch starts at the group's present index. So it shows every write that begins after the answer has begun.
         var start = resume ?? new ShardProgress(await PresentIndexAsync(group, prefix));
         var position = start;
-        await StreamAsync(context, group, prefix, Changes, () => $"{position}", isResumed: resume is not null, (packet, change) =>
+        await StreamAsync(context, ProbeAsync, Changes, () => $"{position}", isResumed: resume is not null, (packet, change) =>
         {
             position = new ShardProgress(change.Revision, position.Index == change.Revision ? position.Seen + 1 : 1, change.More);
             Write(packet, change, $"{position}");
@@ -38,6 +38,8 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
 
         IAsyncEnumerable<KeyValueChange> Changes(CancellationToken end) => group.WatchWithPositionsAsync(prefix, start.ResumeAfter, end)
             .SkipWhile((change, i) => i < start.Seen && change.Revision == start.Index);
+
+        async Task<Outcome> ProbeAsync() => (await group.ScanAsync(prefix, limit: 1, keysOnly: true)).Outcome;
     }
 
     public async Task GetAsync(HttpContext context, IKeyspace keyspace)
@@ -45,13 +47,34 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
         var query = new Query(context, "prefix", "after");
         var prefix = PrefixOf(query);
         var resume = ResumeOf(context, query);
+        if (resume is not null && ShardProgress.Parse(resume) is not null && ScanEndpoint.IsInOneShard(keyspace, prefix))
+        {
+            await GetAsync(context, new KeyValueClient(keyspace.Keys));
+            return;
+        }
+
         var position = resume ?? await keyspace.PositionAsync(prefix, context.RequestAborted);
-        var probed = keyspace is Keyspace known && ShardKey.TryGetCommon(prefix, known.Order.Parts, out _) ? prefix : [];       // a scan for another prefix may read all keys
-        await StreamAsync(context, new KeyValueClient(keyspace.Keys), probed, end => keyspace.WatchAsync(prefix, position, end), () => position, isResumed: resume is not null, (packet, change) =>
+        await StreamAsync(context, ProbeAsync, Changes, () => position, isResumed: resume is not null, (packet, change) =>
         {
             position = change.Position;
             Write(packet, change.Change, position);
         });
+
+        IAsyncEnumerable<KeyspaceChange> Changes(CancellationToken end) => keyspace.WatchAsync(prefix, position, end);
+
+        // It asks exactly the shards that may have keys with the prefix.
+        async Task<Outcome> ProbeAsync()
+        {
+            try
+            {
+                await keyspace.PositionAsync(prefix);
+                return Outcome.Ok;
+            }
+            catch (OperationFailedException e)
+            {
+                return e.Outcome;
+            }
+        }
     }
 
     private static byte[] PrefixOf(Query query) => query.Bytes("prefix") is { Length: <= KeyValueLimits.MaxKeyBytes } prefix
@@ -64,13 +87,14 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
         : null;
 
     private async Task StreamAsync<T>(
-        HttpContext context, KeyValueClient keys, byte[] prefix, Func<CancellationToken, IAsyncEnumerable<T>> changes, Func<string?> place, bool isResumed, Action<ArrayBufferWriter<byte>, T> write)
+        HttpContext context, Func<Task<Outcome>> probe, Func<CancellationToken, IAsyncEnumerable<T>> changes, Func<string?> place,
+        bool isResumed, Action<ArrayBufferWriter<byte>, T> write)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
         try
         {
             if (context.Request.Headers[RequireLeader] == "true")
-                _ = EndWhenCutOffAsync(keys, prefix, end);
+                _ = EndWhenCutOffAsync(probe, end);
             await EventStream.WriteAsync(context.Response, changes(end.Token), place, isResumed, write, end);
         }
         catch (CompactedException e)
@@ -96,12 +120,12 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
     }
 
     /// <summary>A node that is cut off gets no changes. Its heartbeats would tell the client that there are none.</summary>
-    private static async Task EndWhenCutOffAsync(KeyValueClient keys, byte[] prefix, CancellationTokenSource end)
+    private static async Task EndWhenCutOffAsync(Func<Task<Outcome>> probe, CancellationTokenSource end)
     {
         var ended = end.Token;
         do
             await Task.Delay(EventStream.Heartbeat, ended);
-        while ((await keys.ScanAsync(prefix, limit: 1, keysOnly: true).WaitAsync(ended)).Outcome is not (Outcome.Unavailable or Outcome.Unknown));
+        while (await probe().WaitAsync(ended) is not (Outcome.Unavailable or Outcome.Unknown));
         await end.CancelAsync();
     }
 

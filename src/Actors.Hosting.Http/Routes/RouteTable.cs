@@ -62,8 +62,9 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
                 r => PrefixEndpoint.DeleteAsync(r.Context, r.Keys))
             { Parameters = [Required("prefix"), "after"], Answer = Json<DeletedPage>() },
             new("GET", path + "/keys", Right.Read, "listKeys" + suffix,
-                "Reads a page of keys. The path in next lacks the prefix at which the API is mapped.",
-                r => ScanEndpoint.GetAsync(r.Context, r.Keys))
+                "Reads a page of keys. The path in next lacks the prefix at which the API is mapped. A watch after the position of the "
+                + "first page misses no change. There is no position in a stale scan, or while one of the shards does not answer.",
+                r => ScanEndpoint.GetAsync(r.Context, r.Keys, path == Group ? null : r.KeyspaceWithKeys))
             { Parameters = ["prefix", "after", Number("limit"), new("values", "boolean"), "read"], Answer = Json<KeyPage>() },
             new("GET", path + "/watch", Right.Read, "watchKeys" + suffix, "Sends the changes of keys as they happen.",
                 r => path == Group

@@ -62,7 +62,9 @@ public interface IKeyspace
     /// <param name="prefix">The beginning of the keys. Empty for all keys.</param>
     /// <param name="after">Only changes after this <see cref="KeyspaceChange.Position"/> are returned. With null the watch begins with the next change.</param>
     /// <param name="cancellation">Ends the watch.</param>
-    /// <exception cref="CompactedException">Changes after <paramref name="after"/> are no longer held.</exception>
+    /// <exception cref="CompactedException">
+    /// Changes after <paramref name="after"/> are no longer held. Call <see cref="PositionAsync"/>, scan, and watch after that position.
+    /// </exception>
     /// <exception cref="ArgumentException"><paramref name="after"/> is not a position in this keyspace.</exception>
     /// <exception cref="Operations.OperationFailedException">The shards did not answer.</exception>
     IAsyncEnumerable<KeyspaceChange> WatchAsync(ReadOnlyMemory<byte> prefix, string? after = null, CancellationToken cancellation = default);

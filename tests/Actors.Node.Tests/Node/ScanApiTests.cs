@@ -19,7 +19,10 @@ public sealed class ScanApiTests : IAsyncLifetime
         var answer = await _node.GetAsync(Keys);
         Assert.Equal("application/json", answer.Content.Headers.ContentType?.ToString());
         Assert.Equal("2", answer.Header("Actors-Index"));
-        Assert.Equal("""{"index":2,"entries":[{"key":"a","revision":2,"value":"1 \"quoted\" ü"},{"key":"b","revision":1,"value":"2"}],"next":null}""", await answer.TextAsync());
+        Assert.Equal(
+            """{"index":2,"entries":[{"key":"a","revision":2,"value":"1 \"quoted\" ü"},{"key":"b","revision":1,"value":"2"}],"""
+            + "\"next\":null,\"position\":\"2\"}",
+            await answer.TextAsync());
     }
 
     [Fact]

@@ -91,7 +91,10 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
     }
 
     /// <summary>Reads all pages, one after another. Each page is as fresh as <paramref name="mode"/> says when it is read.</summary>
-    /// <remarks>To follow all changes from here on, watch after the index of the first page.</remarks>
+    /// <remarks>
+    /// To follow all changes from here on, watch after the index of the first page. For several shard keys of a keyspace, call
+    /// <see cref="IKeyspace.PositionAsync"/> before the scan, and watch after that position. Neither holds for stale pages.
+    /// </remarks>
     /// <inheritdoc cref="ScanAsync"/>
     /// <exception cref="ScanFailedException">A page could not be read.</exception>
     public async IAsyncEnumerable<ScanPage> ScanPagesAsync(

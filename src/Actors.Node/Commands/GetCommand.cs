@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Globalization;
+using Actors.Replication;
 
 namespace Actors.Node.Commands;
 
@@ -17,16 +19,19 @@ internal static class GetCommand
             var (isStale, isNear) = (context.Parsed.GetValue(stale), context.Parsed.GetValue(near));
             var bounds = (context.Parsed.GetValue(atLeast) is { } revision ? $"&at-least={revision}" : "") + (context.Parsed.GetValue(maxAge) is { } age ? $"&max-age-ms={age}" : "");
             var answer = await context.ReadAsync(context.KeyPath(context.Parsed.GetValue(key)!) + (isNear ? $"?read=near{bounds}" : isStale ? $"?read=stale{bounds}" : ""));
-            if (isNear)
-                await terminal.Error.WriteLineAsync($"index {Header(answer, "Actors-Index")}, at most {Header(answer, "Actors-Age-Ms")} ms old");
-            else if (isStale)
-                await terminal.Error.WriteLineAsync($"index {Header(answer, "Actors-Index")}, {Header(answer, "Actors-Age-Ms")} ms since the last message from the primary");
+            if (isNear || isStale)
+                await terminal.Error.WriteLineAsync($"index {Header(answer, "Actors-Index")}, {AgeOf(Header(answer, "Actors-Age-Ms"))}");
             terminal.Write(answer.Body);
             if (terminal.IsInteractive && !answer.Body.AsSpan().EndsWith("\n"u8))
                 await terminal.Text.WriteLineAsync();
             return ExitCode.Ok;
         }, hasKeyspace: true);
     }
+
+    private static string AgeOf(string milliseconds) =>
+        long.TryParse(milliseconds, CultureInfo.InvariantCulture, out var age) && age < GroupReply.UnknownAge.TotalMilliseconds
+            ? $"at most {milliseconds} ms old"
+            : "of unknown age";
 
     private static string Header(Answer answer, string name) => answer.Headers.TryGetValues(name, out var values) ? string.Concat(values) : "?";
 }

@@ -20,6 +20,9 @@ public sealed class SimClock : IClock, IKnowsLoad
     /// <inheritdoc/>
     public TimeSpan Elapsed => new(_elapsedBase + (_stopped ? 0 : SinceBase));
 
+    /// <summary>True when this clock has ever stood still.</summary>
+    internal bool HasStopped { get; private set; }
+
     /// <summary>Whether the node believes that it lacks processor time.</summary>
     internal bool IsStarved { get; set; }
 
@@ -60,7 +63,7 @@ public sealed class SimClock : IClock, IKnowsLoad
     internal void Stop()
     {
         Rebase();
-        _stopped = true;
+        _stopped = HasStopped = true;
     }
 
     internal void Resume()

@@ -4,12 +4,10 @@ using Actors.Replication;
 
 namespace Actors.TestKit;
 
-/// <summary>Checks the answers to clients: a repeated request gets the same reply, and a stale read returns a value that was true once, with its age.</summary>
+/// <summary>Checks that a repeated request gets the same reply, and that a stale read returns a value that was true once.</summary>
 /// <remarks>A stale read never goes back in time within one run of a replica.</remarks>
 internal sealed class AnswerInvariants
 {
-    private static readonly TimeSpan Rounding = TimeSpan.FromMilliseconds(2);
-
     private readonly Simulation _simulation;
     private readonly GroupSettings _settings;
     private readonly AppliedHistory _history;
@@ -18,8 +16,6 @@ internal sealed class AnswerInvariants
     private readonly Dictionary<(LogPosition Session, long Sequence), ulong> _replies = [];
     private readonly Dictionary<Life, long> _readIndex = [];        // the index of the last stale read that a replica answered in this run
     private readonly HashSet<NodeId> _givenUp = [];
-    private readonly Dictionary<Life, TimeSpan> _heardAt = [];      // when a replica last handled a message of a primary; no entry while the replica is the leader
-    private readonly HashSet<Life> _leads = [];
     private readonly Dictionary<LogPosition, long> _waitsFrom = [];     // for each session, the lowest request for which its client still waits
 
     public AnswerInvariants(Simulation simulation, GroupSettings settings, AppliedHistory history, ReadConfirmations? reads, string replica)
@@ -69,38 +65,13 @@ internal sealed class AnswerInvariants
         var before = _readIndex.GetValueOrDefault(life);
         Require(reply.Result.Index >= before || _givenUp.Remove(life.Node.Id), "Stale Reads Never Go Back", $"{life.Node.Id} answers as of {reply.Result.Index} after {before}");
         _readIndex[life] = reply.Result.Index;
-        if (life.Stopped > 0 || life.ClockStoppedAt is not null)
-            return;     // no age can be checked after the clock stood still
-        if (!_heardAt.TryGetValue(life, out var heardAt))
-            return;
-        // The replica computes the age when it answers. If the machine stops after that, the answer leaves later.
-        var (claimed, silence) = (TimeSpan.FromMilliseconds(reply.AgeMs), new TimeSpan(_simulation.World.ToldAt) - heardAt);
-        Require(claimed + Rounding >= silence * (1 - SwarmScenarios.ClockDrift(_settings)), "Stale Reads Know Their Age", $"{life.Node.Id} claims an age of {claimed.TotalMilliseconds} ms, {silence.TotalMilliseconds} ms after it last heard a primary");
     }
 
     /// <summary>An actor begins to handle a message.</summary>
     public void OnHandled(SimActor actor, object message)
     {
-        if (actor.Life is { } life && message is Append or Requests && actor.Name.EndsWith(_replica, StringComparison.Ordinal))
-            OnHandledByReplica(life, message);
-    }
-
-    /// <summary>A replica has a new role. A leader has no other primary, so it has no silence to measure.</summary>
-    public void OnRole(Life life, ReplicaRole role)
-    {
-        if (role is ReplicaRole.Primary or ReplicaRole.Head)
-            _leads.Add(life);
-        else
-            _leads.Remove(life);
-        _heardAt.Remove(life);
-    }
-
-    private void OnHandledByReplica(Life life, object message)
-    {
-        if (message is Requests m)
-            OnRequests(life.Node.Id, m);
-        else if (!_leads.Contains(life))
-            _heardAt[life] = _simulation.Now;
+        if (actor.Life is { } life && message is Requests requests && actor.Name.EndsWith(_replica, StringComparison.Ordinal))
+            OnRequests(life.Node.Id, requests);
     }
 
     private void OnRequests(NodeId at, Requests m)

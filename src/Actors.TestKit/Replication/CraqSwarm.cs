@@ -28,7 +28,7 @@ internal static class CraqSwarm
             Crowd = 0,
             Onlooker = 0,
             Think = TimeSpan.FromMilliseconds(70),
-            StaleReads = 0,
+            StaleReads = simulation.RandomFor("stale").Chance(0.25) ? 0.3 : 0,
             BarrierReads = 0.1,
             LongestValue = 0,
         };

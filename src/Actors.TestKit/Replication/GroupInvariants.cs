@@ -29,6 +29,7 @@ internal sealed class GroupInvariants
     private readonly MemoryBounds _bounds;
     private readonly bool _hitsReader;
     private readonly SortedDictionary<Epoch, MemberId> _primaries = [];
+    private int _lossyElections;
     private bool _areTwo;       // see OnHistoriesPart
     private readonly Dictionary<(NodeId Node, TimeSpan Began), TimeSpan> _blockedInSync = [];       // not the fault of the disk
     private readonly Dictionary<NodeId, TimeSpan> _blockedUntil = [];       // when each node last stopped in the middle of a query
@@ -75,11 +76,11 @@ internal sealed class GroupInvariants
                 _quorums?.OnHandled(m);
             }
         };
-        simulation.World.OnTold = (life, message) =>
+        simulation.World.OnTold = (_, message) =>
         {
             Views?.OnTold(message);
-            if (message is RoleChanged m)
-                _answers.OnRole(life, m.Role);      // the receiver may handle this message only after the replica has answered in its new role
+            if (message is RoleChanged { Role: ReplicaRole.Primary } && _lossy is not null)
+                _lossyElections++;
         };
         simulation.Network.DroppedAtSender += message =>
         {
@@ -113,6 +114,9 @@ internal sealed class GroupInvariants
 
     /// <summary>The highest index that was answered to a client.</summary>
     public long LastAnswered { get; private set; }
+
+    /// <summary>True after a failover of a lossy group, and while there are two histories.</summary>
+    public bool MayHaveLostWrites => _areTwo || _lossyElections > 1;
 
     /// <summary>The epoch of <see cref="Primary"/>.</summary>
     public Epoch Epoch { get; private set; }

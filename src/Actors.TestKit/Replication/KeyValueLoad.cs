@@ -21,6 +21,7 @@ internal sealed class KeyValueLoad(Simulation simulation, SeededRandom random)
     private readonly List<AnsweredWrite> _written = [];
     private readonly List<AnsweredWrite> _refused = [];
     private readonly HashSet<AnsweredWrite> _lost = [];
+    private readonly StaleAges _ages = new(simulation);
     private int _taken;
     private int _known;
 
@@ -73,6 +74,8 @@ internal sealed class KeyValueLoad(Simulation simulation, SeededRandom random)
 
     public History<KeyValueOperation, KeyValueResult> History { get; } = new(() => simulation.Now);
 
+    public TimeSpan Now => simulation.Now;
+
     /// <summary>The number of operations with a known outcome.</summary>
     public int Known => _known;
 
@@ -112,6 +115,8 @@ internal sealed class KeyValueLoad(Simulation simulation, SeededRandom random)
             _known++;
         if (operation is not KeyValueOperation.Get)
             Group?.OnAnswer(reply);
+        if (operation is KeyValueOperation.Put or KeyValueOperation.Increment && reply.Outcome is Outcome.Ok)
+            _ages.OnAcknowledged(ScopeOf(operation.Key), reply.Index);
     }
 
     /// <summary>A write with a token was answered.</summary>
@@ -126,6 +131,7 @@ internal sealed class KeyValueLoad(Simulation simulation, SeededRandom random)
     {
         _lost.UnionWith(_written.Where(write => keys.Contains(write.Operation.Key)));
         _written.RemoveAll(_lost.Contains);
+        _ages.OnLoss(keys);
         foreach (var entry in History.Entries.Where(each => each.Outcome is OperationOutcome.Done && keys.Contains(each.Operation.Key)))
         {
             if (entry.Operation is KeyValueOperation.Get)
@@ -155,11 +161,17 @@ internal sealed class KeyValueLoad(Simulation simulation, SeededRandom random)
     }
 
     /// <summary>A client got the answer to a stale read, which is not a part of the linearizable history.</summary>
-    public void OnStaleReply(in GroupReply reply, string key)
+    public void OnStaleReply(in GroupReply reply, string key, TimeSpan askedAt)
     {
         _outcomes[reply.Outcome] = _outcomes.GetValueOrDefault(reply.Outcome) + 1;
         _known++;
-        if (reply.Outcome is Outcome.Ok)
-            Group?.OnStaleValue(key, reply);
+        if (reply.Outcome is not Outcome.Ok)
+            return;
+        Group?.OnStaleValue(key, reply);
+        if (Group is not { MayHaveLostWrites: true })
+            _ages.OnRead(ScopeOf(key), askedAt, reply);
     }
+
+    // The keys of a keyspace may be in different shards.
+    private string ScopeOf(string key) => Group is null ? key : "";
 }

@@ -77,8 +77,8 @@ internal sealed class KeyValueWorkload : UntypedActor, IWithTimers
         var operation = Operation(key, $"{number}");
         if (operation is KeyValueOperation.Get && _random.NextDouble() < _load.StaleReads)
         {
-            var self = Self;
-            _group(new Query(GetQuery(key), ReadMode.Stale, null, reply => self.Tell(new ReadStale(key, reply), ActorRefs.NoSender)));
+            var (self, now) = (Self, _load.Now);
+            _group(new Query(GetQuery(key), ReadMode.Stale, null, reply => self.Tell(new ReadStale(key, now, reply), ActorRefs.NoSender)));
             return;
         }
 
@@ -166,7 +166,7 @@ internal sealed class KeyValueWorkload : UntypedActor, IWithTimers
 
     private void OnReadStale(ReadStale m)
     {
-        _load.OnStaleReply(m.Reply, m.Key);
+        _load.OnStaleReply(m.Reply, m.Key, m.AskedAt);
         _load.End(_client);
         Next();
     }
@@ -204,7 +204,7 @@ internal sealed class KeyValueWorkload : UntypedActor, IWithTimers
 
     private sealed record Ended(HistoryEntry<KeyValueOperation, KeyValueResult> Entry, ReadOnlyMemory<byte> Token, int Tries, GroupReply Reply) : INoSerializationVerificationNeeded;
 
-    private sealed record ReadStale(string Key, GroupReply Reply) : INoSerializationVerificationNeeded;
+    private sealed record ReadStale(string Key, TimeSpan AskedAt, GroupReply Reply) : INoSerializationVerificationNeeded;
 
     private sealed record Repeated(AnsweredWrite Done, GroupReply Reply) : INoSerializationVerificationNeeded;
 }

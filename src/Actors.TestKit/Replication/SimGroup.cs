@@ -156,6 +156,9 @@ public sealed class SimGroup
     /// <summary>Called with the answer to a stale read of <paramref name="key"/>. The key must have had this value.</summary>
     internal void OnStaleValue(string key, in GroupReply reply) => _invariants.OnStaleValue(key, reply);
 
+    /// <inheritdoc cref="GroupInvariants.MayHaveLostWrites"/>
+    internal bool MayHaveLostWrites => _invariants.MayHaveLostWrites;
+
     /// <summary>
     /// Watches all changes on <paramref name="context"/>'s node, and checks that none is missing. The watch sometimes ends by itself, or the replica ends it. It then continues
     /// after the last change, until the node stops.

@@ -63,12 +63,15 @@ public enum Outcome : byte
 /// <param name="Payload">The state machine's reply; empty unless <see cref="Outcome.Ok"/>.</param>
 /// <param name="Index">The index at which the request was applied or read; 0 when it was not.</param>
 /// <param name="Age">
-/// For a stale read: how long before its answer the replica last heard from the primary, or in a chain from its neighbour. Otherwise zero. The state may be older than that, because the time
-/// that messages were on their way, or waited in a process that stood still, is not included.
+/// For a stale or near read: the answer has every write that was acknowledged more than this time before the read began. It is at least
+/// <see cref="UnknownAge"/> when the replica knows no such time. Zero for other requests.
 /// </param>
 /// <param name="Error">The reason for a person to read, in one line; empty when the request succeeded.</param>
 public readonly record struct GroupReply(Outcome Outcome, ReadOnlyMemory<byte> Payload, long Index, TimeSpan Age, string Error)
 {
+    /// <summary>The age of an answer from a replica that cannot tell when it was last up to date. It is 100 years.</summary>
+    public static TimeSpan UnknownAge { get; } = TimeSpan.FromDays(36_500);
+
     /// <summary>True when the group is lossy, so that answered writes and the data of reads may be lost. It is also false before the first answer.</summary>
     public bool IsLossy { get; init; }
 
@@ -139,14 +142,16 @@ public interface IReplicatedGroup
 /// <summary>The requested changes are no longer held, or the watcher fell too far behind.</summary>
 public sealed class CompactedException : Exception
 {
+    private const string Advice = "scan, then watch from the position of the scan";
+
     /// <summary>Creates the exception. <paramref name="oldest"/> is the lowest index from which a watch can begin.</summary>
-    public CompactedException(long oldest) : base($"changes up to index {oldest} are no longer held; scan, then watch from the index of the scan") => Oldest = oldest;
+    public CompactedException(long oldest) : base($"changes up to index {oldest} are no longer held; {Advice}") => Oldest = oldest;
 
     private CompactedException(string message, long oldest) : base(message) => Oldest = oldest;
 
     /// <summary>The group has not reached <paramref name="after"/>. That index belongs to another history, from before a restore or from another cluster.</summary>
     internal static CompactedException Ahead(long after, long present)
-        => new($"the group has reached index {present}, not {after}: that index is of another history; scan, then watch from the index of the scan", present);
+        => new($"the group has reached index {present}, not {after}: that index is of another history; {Advice}", present);
 
     /// <summary>The lowest value of <c>after</c> that is accepted.</summary>
     public long Oldest { get; }

@@ -85,6 +85,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
                 else if (isFirst && node == cluster.Nodes[^2])
                     Assert.Equal(409, (await node.Http.SendAsync(HttpMethod.Post, "/v1/groups/default/change?protocol=primary-backup")).Status);
                 await BroadcastAsync($"{node} is new");
+                await ReadRecentAsync(node);
                 await node.CommandAsync("verify").SucceedsAsync();
             }
 
@@ -112,6 +113,16 @@ public class RollingUpgradeTests(ITestOutputHelper output)
                 await RealCluster.UntilAsync($"{node} as primary", async () =>
                     await node.Http.SendAsync(HttpMethod.Post, $"/v1/groups/default/transfer?to={node}") is { Status: 200 } answer ? answer : null);
                 await work.ProgressAsync();
+            }
+
+            // The age is unknown while it depends on an old node. A read with a limit then asks the leader.
+            static async Task ReadRecentAsync(RealNode node)
+            {
+                await RealCluster.UntilAsync($"a write at {node}", async () =>
+                    await node.Http.PutAsync("upgraded", node.Name) is { Status: 204 } answer ? answer : null);
+                var read = await RealCluster.UntilAsync($"a recent read at {node}", async () =>
+                    await node.Http.GetAsync("upgraded", "?read=stale&max-age-ms=0") is { Status: 200 or 404 } answer ? answer : null);
+                Assert.Equal(node.Name, read.Body);
             }
 
             async Task BroadcastAsync(string text)

@@ -71,8 +71,9 @@ public sealed class CliTests : CommandTest
     public async Task Stale_reads_say_their_index_and_age_on_standard_error()
     {
         await RunAsync("put", "a", "x");
-        Assert.Equal((0, "x", "index 1, 12 ms since the last message from the primary\n"), await RunAsync("get", "a", "--stale"));
-        Assert.Equal((0, "x", "index 1, 0 ms since the last message from the primary\n"), await RunAsync("get", "a", "--stale", "--at-least", "1", "--max-age-ms", "11"));
+        Assert.Equal((0, "x", "index 1, at most 12 ms old\n"), await RunAsync("get", "a", "--stale"));
+        Assert.Equal(
+            (0, "x", "index 1, at most 0 ms old\n"), await RunAsync("get", "a", "--stale", "--at-least", "1", "--max-age-ms", "11"));
     }
 
     [Fact]

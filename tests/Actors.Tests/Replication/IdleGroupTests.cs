@@ -85,7 +85,7 @@ public sealed class IdleGroupTests
     }
 
     [Fact]
-    public void A_stale_read_of_an_idle_group_has_the_age_of_the_primarys_last_message_and_wakes_the_group_for_the_next_read()
+    public void A_stale_read_of_an_idle_group_is_as_old_as_its_last_heartbeat_and_wakes_the_group_for_the_next_read()
     {
         using var story = Idle(new Story(3));
         story.Simulation.RunFor(TimeSpan.FromSeconds(10));

@@ -220,6 +220,34 @@ public sealed class ReplicationCodecTests
         Assert.Equal(before, bytes[..before.Length]);
     }
 
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(7, 3)]
+    public void The_stamps_for_ages_come_after_all_that_older_programs_read(long mode, uint other)
+    {
+        var stamps = new FreshnessStamps(new ClockStamp(11, TimeSpan.FromDays(9)), new ClockStamp(12, TimeSpan.FromSeconds(-1)));
+        var append = (Append)Messages[0] with { ModeSince = new Epoch(mode), HeldByAll = other };
+        var appended = new Appended(Group, Epoch, Self, 8, 5)
+        {
+            ModeSince = new Epoch(mode),
+            Disk = default(Storage.DiskReport),
+            Space = new SpaceReport(other, 0),
+        };
+
+        var (readAppend, readAppended) = (Read(append, append with { Stamps = stamps }), Read(appended, appended with { Stamps = stamps }));
+
+        Assert.Equal((stamps, mode, other), (readAppend.Stamps, readAppend.ModeSince.Value, readAppend.HeldByAll));
+        Assert.Equal((stamps, mode, other), (readAppended.Stamps, readAppended.ModeSince.Value, readAppended.Space.Full));
+        Assert.Equal((default, default), (Read(append, append).Stamps, Read(appended, appended).Stamps));
+
+        static T Read<T>(T old, T stamped) where T : ReplicationMessage
+        {
+            var (before, bytes) = (ReplicationCodec.Encode(old), ReplicationCodec.Encode(stamped));
+            Assert.Equal(before, bytes[..before.Length]);
+            return (T)ReplicationCodec.Decode(ReplicationCodec.Manifest(stamped), bytes);
+        }
+    }
+
     [Fact]
     public void A_message_of_version_0_1_0_lacks_later_fields()
     {

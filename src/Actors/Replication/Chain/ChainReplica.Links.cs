@@ -10,6 +10,7 @@ namespace Actors.Replication.Chain;
 internal sealed partial class ChainReplica
 {
     private readonly ReadBatches _batches;
+    private TimeSpan _confirmedBefore = Freshness.Never;        // all members before this one were in the epoch at this time
 
     // ---- Entries ----
 
@@ -82,8 +83,6 @@ internal sealed partial class ChainReplica
             return;
         Note(_successorProgress, m);
         _promisedAfter = Heard(m.Promise);
-        if (_serving && IsHead)
-            _freshAt = Now;     // while the successor serves in this view, no other head orders entries; before that, one may
         if (!IsTail && m.Commit > _commit)
         {
             CommitUpTo(Math.Min(m.Commit, _log.Durable), (entry, _) => DropCaller(entry));
@@ -122,6 +121,31 @@ internal sealed partial class ChainReplica
         while (_batches.TryTakeHeld(_commit, out var reads))
             AnswerReads(reads);
     }
+
+    // ---- The age of stale reads. A later view may continue with any one member, so all must confirm the epoch. ----
+
+    protected override TimeSpan ConfirmedToSource => ConfirmedAfter(Now);
+
+    protected override TimeSpan ConfirmedByMembers(TimeSpan now, Progress? receiver) =>
+        Freshness.Earlier(ConfirmedBefore(now), ConfirmedAfter(now));
+
+    // The successor of the tail is a learner, which relies on the tail as a backup does on its primary.
+    protected override TimeSpan ConfirmedTo(Progress follower) => IsTail ? ConfirmedByMembers(Now, follower) : ConfirmedBefore(Now);
+
+    protected override void OnConfirmed(long index, TimeSpan time)
+    {
+        if (_role is ReplicaRole.Learner)
+            base.OnConfirmed(index, time);
+        else
+            _confirmedBefore = Freshness.Later(_confirmedBefore, time);
+    }
+
+    private TimeSpan ConfirmedBefore(TimeSpan now) => IsHead ? now : _confirmedBefore;
+
+    // The acknowledgement that confirms a time also commits here all that the tail had committed by then.
+    private TimeSpan ConfirmedAfter(TimeSpan now) => HasLatest ? now
+        : IsTail ? Freshness.Never
+        : _successorProgress?.ConfirmedAt ?? Freshness.Never;
 
     // ---- Reads ----
 

@@ -26,8 +26,6 @@ internal sealed partial class ChainReplica : DirectedReplica
     public static Props Props(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer)
         => LocalProps.Create(() => new ChainReplica(environment, settings, writer));
 
-    public override TimeSpan Age => _serving && IsHead && IsTail ? TimeSpan.Zero : Now - _freshAt;
-
     private bool IsTail => _record?.View.Members[^1] == Id;
 
     /// <summary>The messages that only a chain has. Writes take the rows of the base class.</summary>
@@ -75,6 +73,7 @@ internal sealed partial class ChainReplica : DirectedReplica
         _successorProgress = null;
         _greeted = false;
         _leaseUntil = TimeSpan.Zero;
+        _confirmedBefore = Freshness.Never;
         base.Unlink();
         ForgetReads();
         ForgetDirtyReads();

@@ -245,6 +245,7 @@ internal abstract partial class DirectedReplica
     private void OnHeartbeatTick()
     {
         NoteTick();
+        ConfirmFreshness(Now);
         if (DiskStalls)
             _stalledAt = Now;
         Beat();

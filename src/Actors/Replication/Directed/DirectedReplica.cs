@@ -27,7 +27,6 @@ internal abstract partial class DirectedReplica : Replica
     protected MemberId _predecessor;    // the member that sends entries to this one; none at the head or primary
     protected bool _serving;            // true for a member of an active view
     protected TimeSpan _heardAt;        // when the predecessor was last heard; not before the entry into the view
-    protected TimeSpan _freshAt;        // when the log was last known to be up to date with the neighbour that is ahead
     protected long _entered;            // the end of the log when this replica entered the view; entries that earlier views have committed are not after it
     protected long _floor = -1;         // the same index of the predecessor; -1 until the predecessor has sent it
     private Epoch _epochAtStart;        // an earlier run may have been active in the epochs up to this one
@@ -354,7 +353,7 @@ internal abstract partial class DirectedReplica : Replica
             return;
         _meter.Heard(Now - _heardAt, Now, _settings.HeartbeatInterval);
         NoteSilence(_heardAt);
-        _heardAt = _freshAt = Now;
+        _heardAt = Now;
         _suspected.Remove(m.From.Node);
         if (!Reconcile(m) || !Take(m))
             return;

@@ -22,7 +22,7 @@ public abstract record KeyValueResult
     /// <summary>The index at which the request was applied or read; 0 when it was not.</summary>
     public long Index { get; }
 
-    /// <summary>For a stale read: how long ago the replica had last heard from a primary. Otherwise zero.</summary>
+    /// <summary>See <see cref="GroupReply.Age"/>.</summary>
     public TimeSpan Age { get; }
 
     /// <summary>See <see cref="GroupReply.IsLossy"/>.</summary>

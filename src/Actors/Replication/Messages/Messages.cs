@@ -64,6 +64,10 @@ internal sealed record Append(
 
     /// <summary>Every node of the group has the entries up to here, so a quiet replica may trim them. 0 from an older program.</summary>
     internal long HeldByAll { get; init; }
+
+    /// <summary>No write after <see cref="Applied"/> was acknowledged before the confirmed time.</summary>
+    /// <remarks>To a member of a chain it says less: all members before the receiver were still in the epoch then.</remarks>
+    internal FreshnessStamps Stamps { get; init; }
 }
 
 /// <summary>The client that waits for the reply to an entry. It is sent beside the entry, and is never part of the log.</summary>
@@ -95,6 +99,10 @@ internal sealed record Appended(GroupId Group, Epoch Epoch, MemberId From, long 
 
     /// <summary>Sent only together with <see cref="Disk"/>.</summary>
     internal SpaceReport Space { get; init; }
+
+    /// <summary>The sender was still in the epoch at the confirmed time. Sent only together with <see cref="Disk"/>.</summary>
+    /// <remarks>In a chain so were all later members, and no write after <see cref="Commit"/> was acknowledged before.</remarks>
+    internal FreshnessStamps Stamps { get; init; }
 }
 
 /// <summary>Backup → primary: the entry at <see cref="Append.Previous"/> is missing here or is a different one. The logs may agree at or before <paramref name="Last"/>.</summary>

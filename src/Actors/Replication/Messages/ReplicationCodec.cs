@@ -90,12 +90,14 @@ internal static partial class ReplicationCodec
         var space = SpaceIn(message);
         var heldByAll = message is Append { Losses: not null } append ? append.HeldByAll : 0;
         var reads = ReadsWithTimeouts(message);
-        var hasLaterField = HasHash(message) || space != default || heldByAll > 0 || reads.Count > 0;
+        var stamps = StampsIn(message);
+        var hasStamps = stamps != default;
+        var hasLaterField = HasHash(message) || space != default || heldByAll > 0 || reads.Count > 0 || hasStamps;
         if (message.ModeSince > Epoch.Zero || hasLaterField)
             w.Int64(message.ModeSince.Value);
         foreach (var read in reads)
             w.Int32((int)read.Timeout.TotalMilliseconds);
-        if (heldByAll > 0)
+        if (heldByAll > 0 || (hasStamps && message is Append))
             w.Int64(heldByAll);
         if (message is FetchState { Losses: not null, ReadsCompressed: true } fetch)
             w.Int32(ReadsCompressedFlag | (fetch.Chunks << ChunksShift));
@@ -107,8 +109,10 @@ internal static partial class ReplicationCodec
             w.Bool(((Appended)message).LevelKnown.RunsOnce);
         if (message is Appended { Losses: not null, Disk: { } disk })
             disk.Write(w);
-        if (space != default)
+        if (space != default || (hasStamps && message is Appended))
             space.Write(w);
+        if (hasStamps)
+            stamps.Write(new FieldWriter(w));
     }
 
     /// <exception cref="MalformedException">The bytes are not a message of this letter.</exception>
@@ -120,7 +124,7 @@ internal static partial class ReplicationCodec
         if (r.Remaining >= sizeof(long) && message.NamesItsMode)
             message = message with { ModeSince = new Epoch(Math.Max(0, r.Int64())) };
         if (message is Append append && r.Remaining >= sizeof(long))
-            return append with { HeldByAll = r.Int64() };
+            return append with { HeldByAll = r.Int64(), Stamps = FreshnessStamps.Read(bytes[^r.Remaining..]) };
         if (message is PassReads pass && r.Remaining >= pass.Items.Count * sizeof(int))
             return pass with { Items = ReadTimeouts(pass.Items, ref r) };
         if (message is FetchState fetch && r.Remaining >= sizeof(int))
@@ -136,6 +140,7 @@ internal static partial class ReplicationCodec
             LevelKnown = appended.LevelKnown with { RunsOnce = r.Remaining > 0 && r.Byte() == 1 },
             Disk = r.Remaining >= DiskReport.Bytes ? DiskReport.Read(ref r) : null,
             Space = SpaceReport.ReadIfPresent(ref r),
+            Stamps = FreshnessStamps.Read(bytes[^r.Remaining..]),
         };
     }
 
@@ -157,6 +162,14 @@ internal static partial class ReplicationCodec
     {
         Appended { Losses: not null, Disk: not null } m => m.Space,
         Mismatch { Losses: not null } m => m.Space,
+        _ => default,
+    };
+
+    // Numbered fields end these messages. A further field gets the next number.
+    private static FreshnessStamps StampsIn(ReplicationMessage message) => message switch
+    {
+        Append { Losses: not null } m => m.Stamps,
+        Appended { Losses: not null, Disk: not null } m => m.Stamps,
         _ => default,
     };
 

@@ -21,9 +21,6 @@ internal sealed class DirectedPrimaryBackupReplica : DirectedReplica
 
     private IEnumerable<Progress> Backups => _followers.All.Where(f => _record!.View.IsMember(f.Id));
 
-    /// <summary>Members of this primary's view follow no other primary. So its state was up to date when the member that has been silent for longest was last heard.</summary>
-    public override TimeSpan Age => Now - (_serving && IsHead ? Backups.Select(f => f.HeardAt).DefaultIfEmpty(Now).Min() : _freshAt);
-
     // ---- Views ----
 
     protected override bool MayGoOn(GroupRecord record) => record.View.Members[0] != Id;
@@ -92,4 +89,7 @@ internal sealed class DirectedPrimaryBackupReplica : DirectedReplica
 
     /// <summary>All members must answer a read round. One of them is in any later view, and would have joined that view before it served.</summary>
     protected override long AnsweredByQuorum => Backups.Select(f => f.Answered).Append(long.MaxValue).Min();
+
+    protected override TimeSpan ConfirmedByMembers(TimeSpan now, Progress? receiver) =>
+        HasLatest ? Backups.Where(f => f != receiver).Select(f => f.ConfirmedAt).Append(now).Min() : Freshness.Never;
 }

@@ -19,6 +19,7 @@ internal sealed partial class PrimaryBackupReplica
     {
         _primary.Follow(primary, Now);
         _upstream.Forget();
+        _freshness.ForgetClaims();
         _transfer.StopCatchUp();
         _traces.End();
         EndIdleness();

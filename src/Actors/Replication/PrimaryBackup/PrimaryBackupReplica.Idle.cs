@@ -29,7 +29,8 @@ internal sealed record PrimaryIsLate(NodeId Node, TimeSpan HeardAt) : INoSeriali
 /// <summary>An idle group sends no messages. One heartbeat between two nodes replaces the heartbeats of all their idle groups.</summary>
 /// <remarks>
 /// Idleness changes nothing about votes, the log and commits, so a group that goes idle wrongly loses time but never safety. Every message except an idle heartbeat and its answer wakes
-/// the group. So does the silence of a node that it relies on. The age of a stale read still counts from the primary's last message, because heartbeats of its node may overtake messages.
+/// the group. So does the silence of a node that it relies on.
+/// Stale reads become older, because the heartbeats of a node say nothing about a group's writes.
 /// A read behind a barrier wakes nobody while its round is answered in time, because the messages of that round are idle heartbeats.
 /// </remarks>
 internal sealed partial class PrimaryBackupReplica

@@ -64,6 +64,19 @@ internal sealed partial class PrimaryBackupReplica
 
     protected override long AnsweredByQuorum => _views.ReachedByQuorum(m => IsOwn(m) ? long.MaxValue : FollowerOf(m)?.Answered ?? 0);
 
+    // A later primary needs the vote of a member of this quorum.
+    protected override TimeSpan ConfirmedByMembers(TimeSpan now, Progress? receiver)
+    {
+        if (!HasLatest)
+            return Freshness.Never;
+        return new TimeSpan(_views.ReachedByQuorum(member => InEpochAt(member).Ticks));
+
+        TimeSpan InEpochAt(MemberId member) => IsOwn(member) ? now
+            : FollowerOf(member) is not { } follower ? Freshness.Never
+            : follower == receiver ? now
+            : follower.ConfirmedAt;
+    }
+
     protected override bool IsSettled => !_views.IsPending && _views.Newest.IsMember(Id) && _views.Newest.Members.All(m => m == Id || HeardWithin(m, _settings.ElectionTimeout));
 
     protected override bool AllHoldTheLog => base.AllHoldTheLog && _views.Newest.Members.All(m => DurableAt(m) == _log.Last.Index);
@@ -126,6 +139,7 @@ internal sealed partial class PrimaryBackupReplica
     private void OnHeartbeatTick()
     {
         NoteTick();
+        ConfirmFreshness(Now);
         if (DiskStalls)
         {
             _logger.Warning(

@@ -41,8 +41,6 @@ internal sealed partial class PrimaryBackupReplica : Replica
     public override NodeId KnownLeader
         => _role is ReplicaRole.Primary || _idleness.IsIdle || SilenceSince(_primary.AliveAt) < ElectionTimeout ? _primary.Present : default;
 
-    public override TimeSpan Age => _role is ReplicaRole.Primary ? TimeSpan.Zero : Now - _primary.HeardAt;
-
     public override View? View => _views.IsEmpty ? null : _views.Newest;
 
     public static Props Props(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer)

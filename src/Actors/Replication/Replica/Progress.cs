@@ -62,6 +62,11 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     /// <summary>When the member was last heard. Until it is heard, this is the time at which this replica began to lead.</summary>
     public TimeSpan HeardAt { get; private set; } = now;
 
+    public PeerClock Clock { get; set; }
+
+    /// <summary>The latest time that the member has confirmed in this epoch; see <see cref="Appended.Stamps"/>.</summary>
+    public TimeSpan ConfirmedAt { get; set; } = Freshness.Never;
+
     /// <summary>The time since which the member owes an acknowledgement for entries; <see cref="TimeSpan.MaxValue"/> when it owes none.</summary>
     public TimeSpan OwesSince { get; private set; } = TimeSpan.MaxValue;
 

@@ -40,7 +40,16 @@ internal abstract partial class Replica
         if (m.Commit > _commit && m.Entries.Count > 0)
             _store.Save();
         CommitUpTo(Math.Min(m.Commit, _upstream.Matched));
+        _upstream.Clock = new PeerClock(m.Stamps.Sent, Now);
+        OnConfirmed(m.Applied, _freshness.ConfirmedBy(m.Stamps, Now));
         return true;
+    }
+
+    /// <summary>The sender vouches that no write after <paramref name="index"/> was acknowledged before <paramref name="time"/>.</summary>
+    protected virtual void OnConfirmed(long index, TimeSpan time)
+    {
+        _freshness.Expect(index, time);
+        _freshness.Reach(_commit);
     }
 
     private Offered Offer(Append m)
@@ -88,8 +97,12 @@ internal abstract partial class Replica
                 Applied = _applier.AppliedHash,
                 Disk = OwnDisk,
                 Space = _space.Report,
+                Stamps = StampsFor(_upstream.Clock, ConfirmedToSource),
             });
     }
+
+    /// <summary>See <see cref="Appended.Stamps"/>.</summary>
+    protected virtual TimeSpan ConfirmedToSource => Now;
 
     /// <summary>See <see cref="Appended.Promise"/>.</summary>
     protected virtual TimeSpan LeasePromiseToSource => TimeSpan.Zero;

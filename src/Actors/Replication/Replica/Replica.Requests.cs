@@ -12,7 +12,15 @@ internal abstract partial class Replica
 
     public abstract bool IsCutOff { get; }
 
-    public abstract TimeSpan Age { get; }
+    public TimeSpan Age
+    {
+        get
+        {
+            var now = Now;
+            ConfirmFreshness(now);
+            return _freshness.AgeAt(now);
+        }
+    }
 
     public virtual bool ReadsHere => false;
 

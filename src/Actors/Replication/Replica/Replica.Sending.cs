@@ -105,6 +105,26 @@ internal abstract partial class Replica
             PumpSoon();
     }
 
+    // ---- The age of stale reads ----
+
+    /// <summary>The time as of which the members have confirmed the state here. Never for a replica that relies on its leader.</summary>
+    /// <param name="now">The time up to which this replica is in the epoch.</param>
+    /// <param name="receiver">A follower that counts as in the epoch now, because it will otherwise refuse the message.</param>
+    protected abstract TimeSpan ConfirmedByMembers(TimeSpan now, Progress? receiver);
+
+    /// <summary>See <see cref="Append.Stamps"/>.</summary>
+    protected virtual TimeSpan ConfirmedTo(Progress follower) => ConfirmedByMembers(Now, follower);
+
+    /// <summary>Called at each heartbeat too, so that a replica still knows its age when it has lost its role.</summary>
+    protected void ConfirmFreshness(TimeSpan now)
+    {
+        if (!IsClosed)
+            _freshness.Confirm(ConfirmedByMembers(now, receiver: null));
+    }
+
+    private FreshnessStamps StampsFor(PeerClock receiver, TimeSpan confirmed) =>
+        _freshness.StampsFor(receiver, IsClosed ? Freshness.Never : confirmed, Now);
+
     // ---- Entries ----
 
     /// <summary>False while the promise of the present epoch is not durable, or while the disk stalls, because the others should then go on without this replica.</summary>
@@ -199,6 +219,7 @@ internal abstract partial class Replica
             Applied = _applier.Position.Index,
             HeldByAll = _retention.HeldByAll,
             Part = progress.Outgoing?.Probe,
+            Stamps = StampsFor(progress.Clock, ConfirmedTo(progress)),
         };
     }
 
@@ -252,6 +273,8 @@ internal abstract partial class Replica
         progress.Acknowledged(m.Number, m.Durable, Now);
         progress.LevelKnown = m.LevelKnown;
         progress.Disk = m.Disk;
+        progress.Clock = new PeerClock(m.Stamps.Sent, Now);
+        progress.ConfirmedAt = Freshness.Later(progress.ConfirmedAt, _freshness.ConfirmedBy(m.Stamps, Now));
         progress.Space = m.Space;
         _inspection.Divergences.OnReport(m.From.Node, m.Applied, _applier.AppliedHash);
         if (progress.LacksState && m.Durable >= _log.Base.Position.Index)

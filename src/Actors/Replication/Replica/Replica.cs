@@ -43,6 +43,7 @@ internal abstract partial class Replica
     protected readonly ReplicaMeter _meter;
     protected readonly WriteTraces _traces;
     protected readonly LogTime _logTime;
+    protected readonly Freshness _freshness;
     private readonly CallMonitor _calls;
     protected readonly QueryRunner _queries;
     private readonly LookAhead? _lookAhead;         // null unless the class runs once
@@ -56,6 +57,7 @@ internal abstract partial class Replica
         _environment = environment;
         _settings = settings;
         _logTime = new LogTime(environment.Clock);
+        _freshness = new Freshness(environment.Run, settings.MaxClockDrift);
         _pauses = new OwnPauses(settings.HeartbeatInterval);
         _patience = new Patience(settings.Authority is ViewAuthority.Directory ? settings.KickAfter : settings.ElectionTimeout);
 

@@ -15,6 +15,8 @@ internal sealed class Upstream
     /// <summary>The number of the sender's message that the next acknowledgement answers; 0 before the first message.</summary>
     public long Answering { get; private set; }
 
+    public PeerClock Clock { get; set; }
+
     /// <summary>Notes that message <paramref name="number"/> was taken, and that the log agrees with the sender's up to <paramref name="matched"/>.</summary>
     public void Took(long number, long matched)
     {
@@ -25,7 +27,7 @@ internal sealed class Upstream
     }
 
     /// <summary>Forgets the last sender. Agreement with its log says nothing about the log of the next one.</summary>
-    public void Forget() => (Matched, Answering, _incoming) = (0, 0, null);
+    public void Forget() => (Matched, Answering, _incoming, Clock) = (0, 0, null, default);
 
     /// <summary>Schedules an acknowledgement. False when one is in the mailbox already: several saves often end together, and one acknowledgement is enough for all.</summary>
     public bool Schedule() => !_isDue && (_isDue = true);

@@ -91,7 +91,7 @@ internal sealed class ClientResponder(
     /// <summary>Queries take time. So a stale read gets its age once more when all replies of its message are ready.</summary>
     public Reply Aged(Reply reply) => reply.Kind is RequestKind.StaleRead ? WithAge(reply) : reply;
 
-    private Reply WithAge(Reply reply) => reply with { AgeMs = (long)protocol.Age.TotalMilliseconds };
+    private Reply WithAge(Reply reply) => reply with { AgeMs = (long)Math.Ceiling(protocol.Age.TotalMilliseconds) };
 
     // ---- Messages to clients ----
 

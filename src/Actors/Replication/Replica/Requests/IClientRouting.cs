@@ -11,7 +11,7 @@ internal interface IClientRouting
     /// <summary>True when this replica knows of no quorum on its side of a partition, so no replica there can serve.</summary>
     bool IsCutOff { get; }
 
-    /// <summary>The age of a stale read: the time since this replica last heard from the replica that sends it entries.</summary>
+    /// <summary>The age of a stale read: the state has every write that was acknowledged longer ago.</summary>
     TimeSpan Age { get; }
 
     /// <inheritdoc cref="Replies.ReadsHere"/>

@@ -55,6 +55,47 @@ public sealed class DevelopmentNodeTests : IDisposable
         }
     }
 
+    [Fact, Gate]
+    public async Task It_stands_in_for_all_regions()
+    {
+        using var host = HostOf(akka => akka.WithDevelopmentNode(options =>
+        {
+            InFolder(options);
+            options.AddKeyspace("eu", () => new KeyValueMachine(), keyspace => keyspace with { HomeRegion = "eu" });
+            options.AddKeyspace("key", () => new KeyValueMachine(), keyspace => keyspace with { HasHomes = true });
+            options.AddKeyspace("all", () => new KeyValueMachine(), keyspace => keyspace with { SurvivesRegion = true });
+        }));
+        await host.StartAsync();
+        var system = host.Services.GetRequiredService<ActorSystem>();
+
+        foreach (var keyspace in system.GetReplication().Keyspaces)
+        {
+            var keys = new KeyValueClient(system.GetReplication().Keyspace(keyspace).Keys);
+            Assert.Equal(1, (await keys.IncrementAsync("eu/ann"u8.ToArray(), timeout: Patience)).Number);
+            Assert.Equal(1, (await keys.IncrementAsync("us/bob"u8.ToArray(), timeout: Patience)).Number);
+        }
+
+        Assert.Null(ReplicationHealth.Placement(system).Description);
+        await host.StopAsync();
+    }
+
+    [Fact, Gate]
+    public async Task A_node_of_a_cluster_is_degraded_but_ready_while_its_copies_break_a_promise()
+    {
+        var options = new ReplicationOptions { Cluster = "shop", Node = "n1", DataDirectory = _folder, InitialNodes = ["n1"] };
+        options.AddKeyspace("orders", () => new KeyValueMachine(), keyspace => keyspace with { Copies = 3 });
+        using var host = HostOf(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering().WithReplication(options));
+        await host.StartAsync();
+        var system = host.Services.GetRequiredService<ActorSystem>();
+
+        await Eventually.TrueAsync("the node is ready", async () => (await ReplicationHealth.Ready(system)).Description is null);
+
+        var health = ReplicationHealth.Placement(system);
+        Assert.Equal("Degraded", $"{health.Status}");
+        Assert.Equal("keyspace 'orders' breaks its promise copies = 3: orders.s1 has 1 of 3 copies", health.Description);
+        await host.StopAsync();
+    }
+
     [Theory, Gate]
     [InlineData("Production")]
     [InlineData("Staging")]

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
@@ -21,10 +22,20 @@ internal sealed record ListedNode(
 internal sealed record NodesDocument(string ClusterId, string Condition, IReadOnlyList<ListedNode> Nodes);
 
 /// <summary>The body of <c>POST /v1/decommissions</c>.</summary>
-internal sealed record NewDecommission(IReadOnlyList<string> Nodes, bool Dead = false);
+internal sealed record NewDecommission(IReadOnlyList<string> Nodes, bool Dead = false)
+{
+    /// <summary>See <see cref="IClusterAdmin.ForceDecommissionAsync"/>. Left out when false: older nodes do not know it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Force { get; init; }
+}
 
 /// <summary>The answer of <c>GET /v1/decommissions/{node}</c>: see <see cref="DecommissionProgress"/>.</summary>
-internal sealed record DecommissionDocument(bool Done, IReadOnlyList<string> Waiting);
+internal sealed record DecommissionDocument(bool Done, IReadOnlyList<string> Waiting)
+{
+    /// <summary>See <see cref="DecommissionProgress.Warnings"/>. Left out when there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Warnings { get; init; }
+}
 
 /// <summary>The nodes of the cluster, and their decommissions.</summary>
 internal static class NodesEndpoints
@@ -39,7 +50,7 @@ internal static class NodesEndpoints
             Checked(ListAsync)) { Answer = Json<NodesDocument>() },
         new("POST", "/v1/decommissions", Right.Operate, "decommission",
             "Begins to move all copies away from nodes for good. The request may be repeated. With dead, the machines are gone, and "
-            + "their data folders can never come back.",
+            + "their data folders can never come back. With force, a keyspace may lose its promise survive = region.",
             Checked(BeginAsync)) { Body = Json<NewDecommission>() },
         new("GET", Decommission, Right.Read, "getDecommission", "Says whether the machine may be turned off.",
             Checked(ShowAsync)) { Answer = Json<DecommissionDocument>() },
@@ -79,14 +90,18 @@ internal static class NodesEndpoints
         if (RequestBody.TryParse<NewDecommission>(body) is not { Nodes: [_, ..] } wanted)
             throw new ProblemException(Problem.BadParameter("body", "must be JSON such as {\"nodes\": [\"n4\"], \"dead\": false}"));
         List<NodeId> nodes = [.. wanted.Nodes.Select(name => Query.NodeNamed("nodes", name ?? "")).Distinct()];
-        await admin.DecommissionAsync(nodes, wanted.Dead, context.RequestAborted);
+        if (wanted is { Force: true, Dead: false })
+            await admin.ForceDecommissionAsync(nodes, context.RequestAborted);
+        else
+            await admin.DecommissionAsync(nodes, wanted.Dead, context.RequestAborted);
         context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
     private static async Task ShowAsync(HttpContext context, IClusterAdmin admin)
     {
         var progress = await admin.GetDecommissionAsync(NodeOf(context), context.RequestAborted);
-        await context.AnswerAsync(new DecommissionDocument(progress.IsDone, progress.Waiting));
+        var warnings = progress.Warnings.Count > 0 ? progress.Warnings : null;
+        await context.AnswerAsync(new DecommissionDocument(progress.IsDone, progress.Waiting) { Warnings = warnings });
     }
 
     private static async Task CancelAsync(HttpContext context, IClusterAdmin admin)

@@ -29,7 +29,7 @@ internal sealed record Problem(int Status, string Code, string Detail)
         "not-replaced",
         "not-accepted", "not-purged", "not-a-member", "group-exists", "compacted", "condition-failed", "bad-backup", "too-large", "token-reused", "overloaded", "internal-error", "unavailable", "session-expired", "not-live", "not-ready",
         "no-answer", "not-implemented", "not-changed", "forbidden", "not-key-value", "record-not-found", "keyspace-exists", "run-not-found",
-        "projection-not-found", "disk-full", "not-typed", "may-be-undone",
+        "projection-not-found", "disk-full", "not-typed", "may-be-undone", "region-not-found",
     ];
 
     /// <summary>Whether the write was applied. Only in answers to writes of keys.</summary>

@@ -19,7 +19,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
         .. JournalEndpoints.Routes(), .. ProjectionEndpoints.Routes(), .. NodesEndpoints.Routes(), .. BackupEndpoints.Routes(),
         .. BacklogEndpoints.Routes(Group, ""), .. BacklogEndpoints.Routes(Keyspace, "InKeyspace"),
         .. StateEndpoints.Routes(Group, Keyspace),
-        .. LeaseEndpoints.Routes(), .. ContractEndpoints.Routes(),
+        .. LeaseEndpoints.Routes(), .. ContractEndpoints.Routes(), .. RegionsEndpoints.Routes(),
         .. features.SelectMany(feature => feature.Routes),
     ];
 

@@ -38,20 +38,20 @@ internal static class KeyspaceBlock
     {
         var (make, group) = ActorsBlock.ReadGroup(block, stateMachines);
         var hasHomes = block.Has("home") && block.Text("home", "") == HomeInKey;
-        var home = block.Has("home") && !hasHomes ? InRegion(block, options) : null;
         var nodes = block.Has("on") ? Tagged(block, options.TagsBlock ?? throw block.Fault("on", "needs actors.tags in HOCON")) : null;
         return (make, defaults => defaults with
         {
             IsSorted = block.Word("by", ["hash", "range"]) == "range",
             ShardKeyParts = block.Count("shard-key", defaults.ShardKeyParts),
             HasHomes = hasHomes,
+            HomeRegion = block.Has("home") && !hasHomes ? HomeRegionOf(block, options) : "",
             SurvivesRegion = block.Word("survive", ["zone", "region"]) == "region",
             SharesNearCopies = block.Word("near-copies", ["node", "region"]) == "region",
             SplitAboveBytes = block.Bytes("split-above", defaults.SplitAboveBytes),
             SplitAboveWrites = block.Count("split-above-writes", defaults.SplitAboveWrites),
             Shards = Given(block, "shards"),
             Copies = Given(block, "copies"),
-            Nodes = [.. defaults.Nodes.Where(node => nodes?.Contains(node) != false && home?.Contains(node) != false)],
+            Nodes = [.. defaults.Nodes.Where(node => nodes?.Contains(node) != false)],
             Group = group,
         });
     }
@@ -59,11 +59,11 @@ internal static class KeyspaceBlock
     // 0 stands for the default, so nobody may write it.
     private static int Given(SettingsBlock block, string key) => block.Count(key, 0) is var count && (count > 0 || !block.Has(key)) ? count : throw block.Fault(key, $"= {count} must be at least 1");
 
-    private static List<NodeId> InRegion(SettingsBlock keyspace, ReplicationOptions options)
+    private static string HomeRegionOf(SettingsBlock keyspace, ReplicationOptions options)
     {
         var home = keyspace.Text("home", "");
         var regions = options.Zones.ToLookup(node => node.Value.Split('/')[0], node => new NodeId(node.Key));
-        return regions.Contains(home) || options.IsOpen ? [.. regions[home]]
+        return home.Length > 0 && (regions.Contains(home) || options.IsOpen) ? home
             : throw keyspace.Fault("home", $"= {home} has no nodes in actors.regions; " + (regions.Count == 0 ? $"write such as actors.regions.{home} = [n1, n2, n3]" : $"there are {string.Join(", ", regions.Select(region => region.Key).Order(StringComparer.Ordinal))}"));
     }
 

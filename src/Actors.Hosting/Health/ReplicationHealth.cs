@@ -93,6 +93,14 @@ internal static class ReplicationHealth
             : HealthCheckResult.Unhealthy($"no replica of {replication.Node} answered within {Limit.TotalMilliseconds} ms");
     }
 
+    /// <summary>Degraded while the copies of a keyspace break its promise, or a region waits for nodes.</summary>
+    public static HealthCheckResult Placement(ActorSystem system)
+    {
+        var regions = ReplicationExtension.Of(system).Node.Regions;
+        List<string> lines = [.. regions.Waits.Select(wait => wait.Line), .. regions.Breaches];
+        return lines.Count == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(string.Join("; ", lines));
+    }
+
     private static string? Trouble(ReplicaStatus status)
     {
         if (status.Role is ReplicaRole.Outside)

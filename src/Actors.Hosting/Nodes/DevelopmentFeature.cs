@@ -34,6 +34,7 @@ internal sealed class DevelopmentFeature(NodeSettings settings, string advice) :
         if (options.Nodes.Count + options.Seeds.Count + options.InitialNodes.Count > 0)
             throw new ConfigurationException($"a development node is alone: remove Nodes, Seeds and InitialNodes, or {advice}");
         options.InitialNodes = [options.Node];
+        options.IsAlone = true;
         return new DevelopmentFeature(options.Validated(), advice);
     }
 

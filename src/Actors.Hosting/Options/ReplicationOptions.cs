@@ -198,6 +198,9 @@ public sealed partial class ReplicationOptions
     /// <summary>True when a fixed list of nodes without any group is a mistake, because nothing will add one.</summary>
     internal bool NeedsGroup { get; set; }
 
+    /// <summary>True for a development node.</summary>
+    internal bool IsAlone { get; set; }
+
     /// <summary>True when the application has switched on TLS for Akka.Remote itself.</summary>
     internal bool HasOwnTls { get; set; }
 
@@ -412,6 +415,7 @@ public sealed partial class ReplicationOptions
         {
             Name = name,
             IsOpen = IsOpen,
+            IsAlone = IsAlone,
             Nodes = [.. Nodes.Keys.Union(Zones.Keys).Union([Node]).Order(StringComparer.Ordinal).Select(n => new NodeId(n))],
             Zones = Zones.ToDictionary(zone => new NodeId(zone.Key), zone => zone.Value),
             StateMachine = make,

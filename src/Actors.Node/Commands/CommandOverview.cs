@@ -47,8 +47,8 @@ internal static class CommandOverview
         ]),
         Section.Of("Groups and keyspaces", terminal,
         [
-            GroupCommand.Create, CatalogCommands.Keyspace, ShardsCommand.Create, BalanceCommand.Create, TransferCommand.Create,
-            MembersCommand.Join, MembersCommand.Remove,
+            GroupCommand.Create, CatalogCommands.Keyspace, ShardsCommand.Create, BalanceCommand.Create, RegionsCommand.Create,
+            TransferCommand.Create, MembersCommand.Join, MembersCommand.Remove,
         ]),
         Section.Of("Back up and repair", terminal,
         [

@@ -67,11 +67,15 @@ internal static class NodesCommand
     {
         var names = new Argument<string[]>("NAME") { Description = "The nodes", Arity = ArgumentArity.OneOrMore };
         var dead = new Option<bool>("--dead") { Description = "The machines are gone. Their data folders can never come back" };
+        var force = new Option<bool>("--force") { Description = "Continues although a keyspace then cannot survive the loss of a region" };
         const string Description = "Moves all copies away from nodes for good, and says when their machines may be turned off. The cluster "
             + "continues if you interrupt the command, and you may repeat it";
-        return ClientCommand.Create(terminal, "decommission", Description, [names, dead], async context =>
+        return ClientCommand.Create(terminal, "decommission", Description, [names, dead, force], async context =>
         {
-            var wanted = new NewDecommission([.. context.Parsed.GetValue(names)!.Distinct()], context.Parsed.GetValue(dead));
+            var wanted = new NewDecommission([.. context.Parsed.GetValue(names)!.Distinct()], context.Parsed.GetValue(dead))
+            {
+                Force = context.Parsed.GetValue(force),
+            };
             await context.Client.RequireAsync(HttpMethod.Post, "/v1/decommissions", () => JsonContent.Create(wanted));
             await terminal.Error.WriteLineAsync("the decommission continues if this command ends; run it again to see the progress");
             await FollowAsync(context, wanted);
@@ -93,11 +97,15 @@ internal static class NodesCommand
 
     private static async Task FollowAsync(ClientContext context, NewDecommission wanted)
     {
+        var warned = new HashSet<string>();
         for (var said = wanted.Nodes.ToDictionary(node => node, _ => ""); ; await Task.Delay(Pause))
         {
             foreach (var node in wanted.Nodes.Where(said.ContainsKey))
             {
-                var (isDone, waiting) = await ProgressAsync(context.Client, node);
+                var progress = await ProgressAsync(context.Client, node);
+                foreach (var warning in (progress.Warnings ?? []).Where(warned.Add))
+                    await context.Terminal.Error.WriteLineAsync($"warning: {warning}");
+                var (isDone, waiting) = progress;
                 var more = waiting.Count > MaxNamed ? $"; and {waiting.Count - MaxNamed} more" : "";
                 var line = isDone ? $"{node} is decommissioned{(wanted.Dead ? "" : ": its machine may be turned off")}"
                     : $"{node} waits: {string.Join("; ", waiting.Take(MaxNamed))}{more}";

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Sharding;
 using Actors.Storage;
 
 namespace Actors.TestKit;
@@ -119,7 +120,7 @@ internal sealed class SimMember(SimCluster cluster, NodeId name, SimSettings set
         Node = new DiskNode(file.Parts(parts), file.AllGroups());
         _life = context.Node.CurrentLife;
         foreach (var keyspace in file.Keyspaces)
-            Node.AddKeyspace(keyspace with { IsOpen = file.IsOpen, Nodes = [.. file.Listed.Union([Name])] });
+            Node.AddKeyspace(AsRead(keyspace, file));
         Node.Jobs.Start("end the start", stop => EndStartAsync(Node, file, stop));
         context.OnHint(hint =>
         {
@@ -127,6 +128,13 @@ internal sealed class SimMember(SimCluster cluster, NodeId name, SimSettings set
                 Node.Hint(peer, hint.Suspected);
         });
         return true;
+    }
+
+    private KeyspaceSettings AsRead(KeyspaceSettings keyspace, SimSettings file)
+    {
+        keyspace = keyspace with { IsOpen = file.IsOpen, Nodes = [.. file.Listed.Union([Name])] };
+        var hasPromise = keyspace.HasHomes || keyspace.SurvivesRegion || keyspace.HomeRegion.Length > 0;
+        return hasPromise ? (keyspace with { Zones = new Dictionary<NodeId, string> { [Name] = file.Zone } }).Validated() : keyspace;
     }
 
     private static async Task EndStartAsync(DiskNode node, SimSettings file, CancellationToken stop)

@@ -26,6 +26,9 @@ internal static class FirstNodes
         return chosen;
     }
 
+    /// <summary>The fewest nodes on which a group with so many copies begins.</summary>
+    public static int Needed(int copies, int minInView) => Math.Max(Quorum.Majority(copies), Math.Min(copies, minInView));
+
     /// <param name="Region">Empty where only zones matter.</param>
     internal sealed record Candidate(NodeId Name, string Zone, int Load = 0, string Region = "");
 }

@@ -70,6 +70,8 @@ internal sealed record Placement(IReadOnlyList<PlacementSet> Sets, int MaxJoins)
             return $"it has {held} of {set.Copies} copies: its other nodes may come back, or no node is free";
         if (group.Members.FirstOrDefault(set.Gone.Contains) is { IsNone: false } leaving)
             return $"{leaving} should leave it, but no other node can take the copy";
+        if (set.Breach(group.Members) is { } breach)
+            return $"it {breach}, and no other node can take a copy";
         var zones = group.Members.Select(set.ZoneOf).Distinct().Count();
         return $"it has {held} copies in {zones} zones, and no move would spread the shards more equally";
     }

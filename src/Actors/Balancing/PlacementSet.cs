@@ -44,6 +44,12 @@ internal sealed record PlacementSet(
     /// <summary>True for system groups. They are small and urgent, so they count neither as load nor among the joins.</summary>
     public bool IsSystem { get; init; }
 
+    /// <summary>How a group on these nodes would break the promise of its keyspace; null when it would keep it.</summary>
+    public Func<IReadOnlyCollection<NodeId>, string?> Breach { get; init; } = _ => null;
+
+    /// <summary>The nodes that may hold the groups, and are neither up nor gone.</summary>
+    public IReadOnlyList<NodeId> Away { get; init; } = [];
+
     public IEnumerable<PlacedGroup> Settled => Groups.Where(group => group.IsSettled);
 
     /// <summary>True for a node that may get a further copy, or lead.</summary>

@@ -54,9 +54,16 @@ internal sealed class SetPlanner(PlacementSet set, CopiesPerNode total)
     {
         var staying = group.Members.Except(set.Gone).ToList();
         var target = FreeFor(group).OrderBy(node => (RankOf(node, staying), node)).FirstOrDefault();
-        if (!target.IsNone)
-            Join(group, target);
-        return !target.IsNone;
+        if (target.IsNone || AwaitsBetterNode())
+            return false;
+        Join(group, target);
+        return true;
+
+        // A copy that is only asked to leave can wait for a node that keeps the promise.
+        bool AwaitsBetterNode() => group.Members.All(set.Up.Contains) && set.Breach(group.Members) is null
+            && !KeepsPromise(target) && set.Away.Except(group.Nodes).Any(KeepsPromise);
+
+        bool KeepsPromise(NodeId node) => set.Breach([.. staying, node]) is null;
     }
 
     /// <summary>Begins the best move that improves the zones or the evenness of the set. False when there is none.</summary>

@@ -40,6 +40,21 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
         return Root(cancellation).Decommissions.BeginAsync(nodes, isDead).WaitAsync(cancellation);
     }
 
+    public Task ForceDecommissionAsync(IReadOnlyCollection<NodeId> nodes, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(nodes);
+        return Root(cancellation).Decommissions.BeginAsync(nodes, isDead: false, mayBreakPromises: true).WaitAsync(cancellation);
+    }
+
+    public Task<IReadOnlyList<RegionStatus>> RegionsAsync(CancellationToken cancellation = default) =>
+        Task.FromResult<IReadOnlyList<RegionStatus>>(RegionsOf(Root(cancellation)));
+
+    public Task CloseRegionAsync(string region, CancellationToken cancellation = default) =>
+        ClosingOf(region, cancellation).CloseAsync().WaitAsync(cancellation);
+
+    public Task OpenRegionAsync(string region, CancellationToken cancellation = default) =>
+        ClosingOf(region, cancellation).OpenAsync().WaitAsync(cancellation);
+
     public Task<DecommissionProgress> GetDecommissionAsync(NodeId node, CancellationToken cancellation = default) =>
         Root(cancellation).Decommissions.ProgressAsync(node).WaitAsync(cancellation);
 
@@ -250,6 +265,20 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
         return nodes.Contains(node)
             ? balance.DrainAsync(node, isDrained).WaitAsync(cancellation)
             : throw new KeyNotFoundException($"node '{node}' may hold no shards anyway: {string.Join(", ", nodes)} may");
+    }
+
+    private List<RegionStatus> RegionsOf(ClusterRoot root) => root.Local.Copy.Cluster.IsSettled
+        ? [.. self.Regions.Regions]
+        : throw new OperationFailedException(Outcome.Unavailable, root.Local.WhyWaits);
+
+    private RegionClosing ClosingOf(string region, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(region);
+        var names = RegionsOf(Root(cancellation)).ConvertAll(each => each.Name);
+        var known = string.Join(", ", names.DefaultIfEmpty("none"));
+        return names.Contains(region)
+            ? new RegionClosing(self, region, cancellation)
+            : throw new KeyNotFoundException($"the cluster has no region '{region}': it has {known}");
     }
 
     private ClusterRoot Root(CancellationToken cancellation)

@@ -41,6 +41,8 @@ internal abstract class ClusterNode : ILocalGroups
 
     public Examination Examination => new(this, Root?.Metadata, Root?.Decommissions);
 
+    public RegionSurvey Regions => new(Balancers, Metadata, answers: []);
+
     /// <summary>Empty on a node without a disk.</summary>
     public string ClusterName => _parts.Disk?.Cluster ?? "";
 
@@ -108,6 +110,7 @@ internal abstract class ClusterNode : ILocalGroups
 
         var balancer = new ShardBalancer(settings, keyspace, _parts.ReplaceAfter, jobs, _parts.Log) { Cluster = Root?.ShardNodes };
         _balancers = [.. _balancers, balancer];
+        keyspace.WhyRegionWaits = balancer.WhyRegionWaits;
         RepeatAsLeader(ShardMaps.Group, $"look for hand-overs in {settings.Name}", settings.Pace.HandOver, _ =>
         {
             balancer.HandOver();

@@ -31,6 +31,7 @@ namespace Actors.Replication;
 /// another call has set. A thread can use the state only during the call that has started it.
 /// The nodes of a projection at rest poll, and write no beats. The release of a backup can let the replicas note their changes.
 /// </item>
+/// <item>7: a shard refuses a new key without a region. A region can be closed.</item>
 /// </list>
 /// </remarks>
 internal static class GroupLevel
@@ -69,8 +70,9 @@ internal static class GroupLevel
     public const int IsolatedFields = 6;
     public const int ProjectionPolls = 6;
     public const int Increments = 6;
+    public const int Regions = 7;
 
-    public const int Newest = IsolatedFields;
+    public const int Newest = Regions;
 
     /// <exception cref="InvariantViolation">This program does not know <paramref name="level"/>.</exception>
     public static void Require(int level, int known)

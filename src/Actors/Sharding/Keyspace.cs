@@ -87,6 +87,9 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
     /// <summary>True when this node may hold shards with this home itself, and needs no copies of their keys.</summary>
     public Func<string, bool> Holds { get; set; } = _ => true;
 
+    /// <summary>Why the keys of a home wait for nodes or for their first shard; usually null.</summary>
+    public Func<string, string?> WhyRegionWaits { get; set; } = _ => null;
+
     /// <summary>Gives a near read and its time-out to <see cref="NearHolders"/>; null when this node keeps copies of its own.</summary>
     public Func<ReadOnlyMemory<byte>, TimeSpan?, Task<GroupReply>>? AskHolder { get; set; }
 
@@ -129,9 +132,6 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
         var members = replicas.Where(replica => replica.Role is ReplicaRole.Primary).MaxBy(replica => replica.Epoch)?.Members ?? throw new OperationFailedException(Outcome.Unavailable, $"{shard} has no primary now");
         await ReshapeAsync(shard, map => map.Split(shard, Name, members, middle), cancellation).ConfigureAwait(false);
     }
-
-    /// <summary>Begins to give a region that is new to the keyspace a shard.</summary>
-    public Task ExtendAsync(string home, KeyspaceSettings settings) => Table!.ChangeAsync(map => map.Extend(home, settings));
 
     /// <summary>The place at which a shard should be split, because half of its data comes after it; null when the places of a keyspace are spread evenly anyway, or all keys have the same one.</summary>
     public async Task<byte[]?> MiddleOfAsync(GroupId shard) => order.IsSorted ? await AskForPlaceAsync(shard, ShardRequest.Middle).ConfigureAwait(false) : null;
@@ -230,7 +230,7 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
     public async Task<GroupReply> SendAsync(byte[] place, TimeSpan? limit, Func<IReplicatedGroup, TimeSpan?, Task<GroupReply>> send)
     {
         if (_routes is { } routes && await SendNowAsync(routes, place, limit, send).ConfigureAwait(false) is { Outcome: not Outcome.Elsewhere } reply)
-            return reply;
+            return Explained(reply, place);
         var (start, most, pause) = (Time.GetTimestamp(), limit ?? timeout, Backoff.First);
         try
         {
@@ -241,7 +241,7 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
                     return new GroupReply(Outcome.Unavailable, default, 0, default, $"the shard of the key was not served within {most.TotalSeconds} s: its range is being handed over, or is not confirmed after a loss");
                 reply = await SendNowAsync(routes, place, left, send).ConfigureAwait(false);
                 if (reply.Outcome is not Outcome.Elsewhere)
-                    return reply;
+                    return Explained(reply, place);
                 Refresh();
                 await Task.Delay(pause, Time).ConfigureAwait(false);
                 pause = Backoff.Next(pause);
@@ -249,14 +249,28 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
         }
         catch (OperationFailedException e)
         {
-            return new GroupReply(e.Outcome, default, 0, default, e.Message);
+            return Explained(new GroupReply(e.Outcome, default, 0, default, e.Message), place);
         }
     }
 
+    private GroupReply Explained(GroupReply reply, byte[] place) =>
+        reply.Outcome is Outcome.Unavailable && WhyRegionWaits(order.RegionOf(place)) is { } why ? reply with { Error = why } : reply;
+
     private Task<GroupReply> SendNowAsync(Routes routes, byte[] place, TimeSpan? left, Func<IReplicatedGroup, TimeSpan?, Task<GroupReply>> send)
-        => order.RegionOf(place) is { Length: > 0 } region && routes.Map.Shards[routes.Map.Find(place)].Home != region
-            ? Task.FromResult(new GroupReply(Outcome.Failed, default, 0, default, $"a key of keyspace '{Name}' must begin with one of its regions, not with '{region}': {string.Join(", ", routes.Map.Shards.Select(shard => shard.Home).Distinct())}"))
+        => order.RegionOf(place) is { Length: > 0 } region && !routes.Map.Accepts(place, region)
+            ? Task.FromResult(WithoutShard(region, routes.Map))
             : send(routes.Of(place), left);
+
+    private GroupReply WithoutShard(string region, ShardMap map)
+    {
+        Refresh();      // a client does not follow the map, and the region may have got a shard
+        if (WhyRegionWaits(region) is { } why)
+            return new GroupReply(Outcome.Unavailable, default, 0, default, why);
+        var regions = string.Join(", ", map.Shards.Select(shard => shard.Home).Distinct());
+        return new GroupReply(Outcome.Failed, default, 0, default, map.IsClosed(region)
+            ? $"region {region} of keyspace '{Name}' is closed: use one of {regions}, or run 'actors regions open {region}'"
+            : $"a key of keyspace '{Name}' must begin with one of its regions, not with '{region}': {regions}");
+    }
 
     /// <summary>Watches the changes under <paramref name="space"/>, which begins with one place.</summary>
     public async IAsyncEnumerable<GroupEvent> WatchAsync(byte[] space, ReadOnlyMemory<byte> prefix, long? after, bool withPositions, [EnumeratorCancellation] CancellationToken cancellation)

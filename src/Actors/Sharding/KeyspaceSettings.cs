@@ -1,3 +1,4 @@
+using Actors.Balancing;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
@@ -26,6 +27,9 @@ public sealed record KeyspaceSettings
 
     /// <summary>The first part of each key names the region that holds all its copies, as in <c>eu/articles/7</c>. It cannot be changed later.</summary>
     public bool HasHomes { get; init; }
+
+    /// <summary>The region that holds all copies, as with <c>home = eu</c>. Empty, the default, allows every region.</summary>
+    public string HomeRegion { get; init; } = "";
 
     /// <summary>Puts the copies of each shard into different regions, so that the keyspace survives the loss of one. Each write then waits for another region.</summary>
     public bool SurvivesRegion { get; init; }
@@ -71,6 +75,9 @@ public sealed record KeyspaceSettings
     {
         Require(Membership.Name.IsValid($"{Name}.s{MaxShards}") && !ReservedGroups.Contains(new GroupId(Name)), "", $"is not a valid name: 1 to {Membership.Name.MaxLength - 6} of a-z, 0-9, '-', '_', '.', beginning with a letter or digit and not with '{ReservedGroups.Prefix}'");
         Require(ShardKeyParts is >= 0 and <= MaxParts, "shard-key ", $"must be from 0 to {MaxParts}, is {ShardKeyParts}");
+        Require(HomeRegion.Length == 0 || !HasHomes, "home ", $"is either key or {HomeRegion}: set HasHomes or HomeRegion, not both");
+        if (HomeRegion.Length > 0 && !IsAlone && Nodes.Any(node => RegionOf(node) != HomeRegion))
+            return (this with { Nodes = [.. Nodes.Where(node => RegionOf(node) == HomeRegion)] }).Validated();
         if (IsOpen && Nodes.Count == 0)
             return ValidatedWithoutNodes();
         Require(Nodes.Count > 0, "", "no node may hold shards: change home or on");
@@ -84,7 +91,7 @@ public sealed record KeyspaceSettings
         Require(SplitAboveWrites >= 0, "split-above-writes ", $"must be a number of writes per second, or 0 for no splits by load, is {SplitAboveWrites}");
         var map = ShardMap.Found(this);
         Require(map.Encode().Length <= KeyValueLimits.MaxValueBytes, "shards ", $"= {map.Shards.Count} with copies = {CopiesWanted} is too much for the map of the keyspace: use fewer");
-        var wanted = Group(DefaultsOf(map, map.Shards[0])).MinInView;
+        var wanted = Group(DefaultsOf(map, map.Shards.MinBy(shard => CopiesIn(shard.Home))!)).MinInView;
         Require(wanted <= CopiesWanted, "min-in-view ", $"must be from 1 to copies ({CopiesWanted}), is {wanted}");
         var group = GroupOf(map, map.Shards[0]);
         Require(group.Protocol is Protocol.PrimaryBackup && group.Authority is ViewAuthority.Self, "protocol ", "must be primary-backup with authority = self: the groups of a keyspace elect their primary");
@@ -105,6 +112,33 @@ public sealed record KeyspaceSettings
 
     /// <summary>The number of copies, also when <see cref="Copies"/> has its default.</summary>
     internal int CopiesWanted => Copies > 0 ? Copies : IsOpen ? 3 : Math.Min(3, Homes.Min(home => NodesOf(home).Count));
+
+    /// <summary>The number of copies in one home. By default, a small region does not lower that of the others.</summary>
+    internal int CopiesIn(string home)
+    {
+        var dependsOnList = Copies == 0 && !IsOpen;
+        return dependsOnList && NodesOf(home).Count is > 0 and var nodes ? Math.Min(3, nodes) : CopiesWanted;
+    }
+
+    /// <summary>The number of nodes with which a group can begin in a home.</summary>
+    internal int NodesNeededIn(string home)
+    {
+        var copies = Math.Min(CopiesIn(home), ClusterSize ?? int.MaxValue);
+        var example = new GroupSettings { Id = FirstShard, InitialMembers = Nodes, StateMachine = StateMachine };
+        return FirstNodes.Needed(copies, Group(example with { MinInView = Math.Min(2, copies) }).MinInView);
+    }
+
+    /// <summary>The number of nodes that the root can give copies. Null until the root has settled.</summary>
+    internal int? ClusterSize { get; init; }
+
+    /// <summary>False while <see cref="Nodes"/> may lack nodes of the cluster.</summary>
+    internal bool KnowsNodes => !IsOpen || ClusterSize is not null;
+
+    /// <summary>See <see cref="IShardNodes.Leaving"/>.</summary>
+    internal IReadOnlyList<NodeId> Leaving { get; init; } = [];
+
+    /// <summary>True on a development node. It stands in for all regions.</summary>
+    internal bool IsAlone { get; init; }
 
     /// <summary>True when <see cref="Nodes"/> has only those that this node's settings name. See <see cref="IShardNodes"/>.</summary>
     internal bool IsOpen { get; init; }
@@ -130,8 +164,11 @@ public sealed record KeyspaceSettings
     /// <summary>The regions in which keys are at home, in order; a single empty name when keys have none.</summary>
     internal IReadOnlyList<string> Homes => HasHomes ? [.. Nodes.Select(RegionOf).Distinct().Order(StringComparer.Ordinal)] : [""];
 
-    /// <summary>The nodes that may hold the keys of a home.</summary>
-    internal IReadOnlyList<NodeId> NodesOf(string home) => HasHomes ? [.. Nodes.Where(node => RegionOf(node) == home)] : Nodes;
+    /// <summary>The nodes that may hold the keys of a home. Any node may hold a group without one.</summary>
+    internal IReadOnlyList<NodeId> NodesOf(string home) => home.Length > 0 ? [.. Nodes.Where(node => RegionOf(node) == home)] : Nodes;
+
+    /// <summary>The region that must hold all copies of a shard with this <see cref="Shard.Home"/>; empty for none.</summary>
+    internal string RegionOfHome(string home) => HasHomes ? home : HomeRegion;
 
     /// <summary>The copies of a shard should be in different zones.</summary>
     internal string ZoneOf(NodeId node) => SurvivesRegion ? RegionOf(node) : Zones.GetValueOrDefault(node, node.Value);
@@ -139,7 +176,7 @@ public sealed record KeyspaceSettings
     /// <summary>All nodes in the region of <paramref name="node"/>; only the node itself when it has no region.</summary>
     internal IReadOnlyList<NodeId> RegionAround(NodeId node) => [.. Zones.Keys.Where(other => RegionOf(other) == RegionOf(node)).Union([node])];
 
-    private string RegionOf(NodeId node) => Zones.GetValueOrDefault(node, "").Split('/')[0];
+    internal string RegionOf(NodeId node) => Zones.GetValueOrDefault(node, "").Split('/')[0];
 
     /// <summary>The settings of a group of the keyspace.</summary>
     /// <param name="map">The map.</param>
@@ -156,7 +193,7 @@ public sealed record KeyspaceSettings
             Placing = Placing.Shard,
             SharesLog = group.LogLimitBytes == defaults.LogLimitBytes,
             FirstRevision = FirstRevision,
-            Copies = CopiesWanted,
+            Copies = CopiesIn(shard.Home),
             MinInView = Math.Min(group.MinInView, defaults.InitialMembers.Count),       // there may be more copies now than at the beginning
             StateMachine = defaults.StateMachine,
         }).Validated();
@@ -168,7 +205,7 @@ public sealed record KeyspaceSettings
         {
             Id = shard.Group,
             InitialMembers = shard.Nodes,
-            MinInView = Math.Min(2, CopiesWanted),
+            MinInView = Math.Min(2, CopiesIn(shard.Home)),
             LogCacheBytes = 2 << 20,        // a node has many shards
             LogLimitBytes = 32 << 20,
             StateMachine = () => new ShardMachine(StateMachine, map.FoundingRangeOf(shard.Group), Order, NoteBytes),
@@ -187,13 +224,14 @@ public sealed record KeyspaceSettings
     }
 
     /// <summary>False when the present nodes cannot keep the promise of <see cref="SurvivesRegion"/>.</summary>
-    internal bool HasEnoughRegions => !SurvivesRegion || Nodes.Select(RegionOf).Distinct().Count() >= 3;
+    internal bool HasEnoughRegions => !SurvivesRegion || IsAlone || Nodes.Select(RegionOf).Distinct().Count() >= 3;
 
     // The nodes that hold the shards are not in this node's settings, so the other settings are checked with an example.
     private KeyspaceSettings ValidatedWithoutNodes()
     {
         var example = new NodeId("example");
-        _ = (this with { Nodes = [example], Zones = new Dictionary<NodeId, string> { [example] = example.Value } }).Validated();
+        var zones = new Dictionary<NodeId, string> { [example] = example.Value };
+        _ = (this with { Nodes = [example], Zones = zones, HomeRegion = "" }).Validated();
         return this;
     }
 
@@ -203,27 +241,13 @@ public sealed record KeyspaceSettings
             return;
         var setting = HasHomes ? "home = key" : "survive = region";
         var lost = Nodes.FirstOrDefault(node => RegionOf(node).Length == 0);
-        Require(lost.IsNone, setting, $" needs the region of each node, and {lost} is in none: add it to actors.regions");
+        Require(lost.IsNone || IsAlone, setting, $" needs the region of each node, and {lost} is in none: add it to actors.regions");
         Require(!HasHomes || !SurvivesRegion, setting, " keeps all copies of a key in one region, so it does not go with survive = region");
         var regions = Nodes.CountBy(RegionOf).Select(region => region.Value).Order().ToList();
         regions = IsOpen ? [CopiesWanted, CopiesWanted, CopiesWanted] : regions;      // see HasEnoughRegions
-        Require(!SurvivesRegion || SurvivesLoss(regions), setting, $" needs so many copies and regions that most copies are left when a region is lost: use copies = 3 in three regions, or more; there are {CopiesWanted} copies and {regions.Count} regions");
-    }
-
-    /// <summary>True when a majority of the copies is left after the loss of any region.</summary>
-    /// <param name="nodes">The number of nodes in each region, the smallest first.</param>
-    private bool SurvivesLoss(List<int> nodes)
-    {
-        // Each region holds its even share of what the smaller ones cannot hold.
-        var (left, most) = (CopiesWanted, 0);
-        for (var i = 0; i < nodes.Count; i++)
-        {
-            var held = Math.Min(nodes[i], (left + nodes.Count - i - 1) / (nodes.Count - i));
-            most = Math.Max(most, held);
-            left -= held;
-        }
-
-        return CopiesWanted - most > CopiesWanted / 2;
+        Require(!SurvivesRegion || KeyspacePromise.SurvivesLoss(CopiesWanted, regions), setting,
+            " needs so many copies and regions that most copies are left when a region is lost: "
+            + $"use copies = 3 in three regions, or more; there are {CopiesWanted} copies and {regions.Count} regions");
     }
 
     private void Require(bool condition, string setting, string rule)

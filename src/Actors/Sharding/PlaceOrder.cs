@@ -53,6 +53,9 @@ internal sealed record PlaceOrder(int Parts, bool IsSorted = false, bool HasHome
     /// <summary>The region in which the keys with this place are at home; empty when places have none.</summary>
     public string RegionOf(ReadOnlySpan<byte> place) => HasHomes && place.IndexOf((byte)0) is > 0 and var end ? Encoding.UTF8.GetString(place[..end]) : "";
 
+    /// <summary>True for the place of a key that should begin with a region, and whose first part is empty.</summary>
+    public bool LacksRegion(ReadOnlySpan<byte> place) => HasHomes && place is [0, ..];
+
     private byte[] HomeOf(ReadOnlySpan<byte> key) => HasHomes && ShardKey.TryGet(key, 1, out var region) ? [.. region, 0] : [];
 
     // A zero byte is followed by 255, so that the end of a shard key, which is 0 and 1, comes before every longer one.

@@ -46,7 +46,8 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
     public async Task RunAsync()
     {
         var map = await table.ReadAsync().ConfigureAwait(false);
-        await Task.WhenAll(map.Moves.Where(move => move.IsUnderWay && _running.TryAdd(move.Number, true)).Select(ContinueAsync)).ConfigureAwait(false);
+        await Task.WhenAll(map.Moves.Where(move => move.IsUnderWay && _running.TryAdd(move.Number, true))
+            .Select(move => ContinueAsync(move, map.ClosesRegion(move)))).ConfigureAwait(false);
     }
 
     /// <summary>Confirms the range of a group that may have lost a part of its log. Until then it serves nothing.</summary>
@@ -84,12 +85,12 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
         log($"the map agrees with its {owners.Count} groups again, after a loss");
     }
 
-    private async Task ContinueAsync(RangeMove move)
+    private async Task ContinueAsync(RangeMove move, bool mustBeEmpty)
     {
         try
         {
             if (move.State is MoveState.Open)
-                move = await HandOverAsync(move).ConfigureAwait(false);
+                move = await HandOverAsync(move, mustBeEmpty).ConfigureAwait(false);
             if (move.State is MoveState.Open or MoveState.Ended)
                 return;     // another mover is at work, or was faster
             await EndAsync(move).ConfigureAwait(false);
@@ -108,7 +109,8 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
     // ---- Until the decision ----
 
     /// <summary>Copies the range, and lets the map decide. Returns the hand-over as the map has it then.</summary>
-    private async Task<RangeMove> HandOverAsync(RangeMove move)
+    /// <param name="mustBeEmpty">Any key gives the hand-over up. The seal fences writes before the last changes are read.</param>
+    private async Task<RangeMove> HandOverAsync(RangeMove move, bool mustBeEmpty)
     {
         _progress.TryAdd(move.Number, time.GetTimestamp());
         try
@@ -121,13 +123,17 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
                 return move;
             if (_copies.GetValueOrDefault(move.Number) == MostCopies)
                 return await DecideAsync(move, isTaken: false).ConfigureAwait(false);
-            var copy = await BeginAsync(move, levels).ConfigureAwait(false);
+            var copy = await BeginAsync(move, levels, mustBeEmpty).ConfigureAwait(false);
             _copies[move.Number] = _copies.GetValueOrDefault(move.Number) + 1;
             for (var round = 0; round < MostRounds && !await copy.AddChangesAsync().ConfigureAwait(false); round++)
                 NoteProgress(move);
             if ((await table.ReadAsync().ConfigureAwait(false)).Moves.All(open => open.Number != move.Number || open.State is not MoveState.Open))
                 throw new OperationFailedException(Outcome.Failed, "it was decided meanwhile");
             return await CloseAsync(move, copy).ConfigureAwait(false);
+        }
+        catch (RangeNotEmptyException)
+        {
+            return await DecideAsync(move, isTaken: false).ConfigureAwait(false);
         }
         catch (OperationFailedException) when (_progress.TryGetValue(move.Number, out var last) && time.GetElapsedTime(last) > Patience)
         {
@@ -181,7 +187,7 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
         }
     }
 
-    private async Task<RangeCopy> BeginAsync(RangeMove move, ShardLevels target)
+    private async Task<RangeCopy> BeginAsync(RangeMove move, ShardLevels target, bool mustBeEmpty)
     {
         await ApplyAsync(move.Source, new RangeStep(RangeStepKind.Give) { Number = move.Number, Range = move.Range }).ConfigureAwait(false);
         var taken = (await ApplyAsync(move.Target, new RangeStep(RangeStepKind.Take) { Number = move.Number, Range = move.Range }).ConfigureAwait(false)).Index;
@@ -195,7 +201,8 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
         {
             var query = read with { MaxBytes = ChunkBytes, Target = target };
             var reply = Checked(move.Source, await group(move.Source).QueryAsync(query.Encode(), timeout: limit).ConfigureAwait(false));
-            return (RangePage.Decode(reply.Payload), reply.Index);
+            var page = RangePage.Decode(reply.Payload);
+            return mustBeEmpty && RangeChunk.Decode(page.Chunk).Pieces.Count > 0 ? throw new RangeNotEmptyException() : (page, reply.Index);
         }
     }
 
@@ -273,4 +280,6 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
     private static bool IsDone(in GroupReply reply) => reply.Payload.Span[0] == 1;
 
     private static GroupReply Checked(GroupId id, GroupReply reply) => reply.Outcome is Outcome.Ok ? reply : throw new OperationFailedException(reply.Outcome, $"{id}: {reply.Error}");
+
+    private sealed class RangeNotEmptyException : Exception;
 }

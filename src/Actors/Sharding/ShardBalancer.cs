@@ -23,6 +23,8 @@ internal sealed class ShardBalancer
     private readonly RangeMover _mover;
     private readonly Action _reshape;
     private readonly Action _recover;
+    private readonly Action _reconcile;
+    private volatile bool _mayExtend;
     private volatile IReadOnlyList<GroupSurvey> _measured = [];
     private volatile IReadOnlyList<GroupId> _inDoubt = [];
 
@@ -45,6 +47,8 @@ internal sealed class ShardBalancer
         };
         var reshaper = new ShardReshaper(() => Settings, keyspace, log);
         _reshape = jobs.OnDemand($"reshape {settings.Name}", stop => reshaper.ContinueAsync(_measured, stop));
+        var regions = new RegionReconciler(() => Settings, keyspace, log);
+        _reconcile = jobs.OnDemand($"reconcile the regions of {settings.Name}", stop => regions.ContinueAsync(_measured, _mayExtend, stop));
         _recover = jobs.OnDemand($"recover the ranges of {settings.Name}", async _ =>
         {
             await RecoverAsync().ConfigureAwait(false);
@@ -89,6 +93,25 @@ internal sealed class ShardBalancer
         _reshape();
     }
 
+    /// <summary>Gives new regions their shards, and takes those of closed ones. A closing continues while balancing is off.</summary>
+    public void ReconcileRegions(IReadOnlyList<GroupSurvey> shards, bool isBalancing)
+    {
+        if (!_settings.HasHomes || shards.Any(shard => shard.Conditions.HasFlag(ReplicaCondition.Restoring)))
+            return;
+        _measured = shards;
+        _mayExtend = isBalancing;
+        _reconcile();
+    }
+
+    /// <summary>See <see cref="Keyspace.WhyRegionWaits"/>.</summary>
+    public string? WhyRegionWaits(string home)
+    {
+        if (!_settings.HasHomes && !_settings.SurvivesRegion && _settings.HomeRegion.Length == 0)
+            return null;
+        var copies = (Cluster?.Copies ?? []).ToLookup(copy => copy.Group, copy => copy.Node);
+        return new KeyspaceRegions(Settings, _keyspace.Map, copies).WhyWaits(home);
+    }
+
     /// <summary>Asks the replicas of all groups in the map.</summary>
     /// <param name="drained">The nodes that should hold no copies.</param>
     public async Task<KeyspaceSurvey> SurveyAsync(Placer placer, IReadOnlyList<NodeId> drained)
@@ -104,7 +127,11 @@ internal sealed class ShardBalancer
         {
             var allowed = settings.NodesOf(home.Key);
             HashSet<NodeId> gone = [.. silent, .. drained, .. home.SelectMany(shard => shard.Nodes).Except(allowed)];
-            return new PlacementSet(settings.CopiesWanted, allowed.Where(up.Contains).ToHashSet(), gone, settings.ZoneOf, [.. home]);
+            return new PlacementSet(settings.CopiesIn(home.Key), allowed.Where(up.Contains).ToHashSet(), gone, settings.ZoneOf, [.. home])
+            {
+                Breach = nodes => KeyspacePromise.Breach(settings, home.Key, nodes),
+                Away = [.. allowed.Except(up).Except(gone)],
+            };
         }
     }
 

@@ -59,7 +59,9 @@ internal sealed partial class ShardMachine(
         _range.RequireServed(space, context.State);
         var isMoving = _range.OwnerIn(context.State).Move is { IsIncoming: false } move && move.Range.Contains(space);
         var inSpace = new SpaceContext(context, space, order, _range.NotesOf(context)) { IsMoving = isMoving };
+        var regionless = RegionlessKeys.Before(request, space, order, Inner, context.State);
         _guard.Apply(_instances.For(context), request, inSpace, reply);
+        regionless?.RequireNoneAdded(context.State);
         _writes.Add(space);
     }
 

@@ -14,7 +14,8 @@ namespace Actors.Sharding;
 /// <param name="Nodes">The nodes that found the group. The first usually leads it in the beginning.</param>
 internal sealed record Shard(byte[] From, GroupId Group, IReadOnlyList<NodeId> Nodes)
 {
-    /// <summary>The region that holds all copies, because its keys are at home there; empty when keys have no home. It never changes.</summary>
+    /// <summary>The region that holds all copies, because its keys are at home there; empty when keys have no home.</summary>
+    /// <remarks>A group never serves another region, because a client with an old map may still send it keys of this one.</remarks>
     public string Home { get; init; } = "";
 
     /// <summary>The group's last revision in ranges that it has given away, and the revision from which it has those that it took, as far as the map has forgotten the hand-overs.</summary>
@@ -28,6 +29,8 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
 {
     /// <summary>The number of ended hand-overs that are kept. A watch that is further behind must begin again.</summary>
     private const int MovesKept = 64;
+
+    private const int ClosedField = 1;
 
     /// <summary>Every change of the map has a higher version.</summary>
     public long Version { get; init; }
@@ -43,6 +46,12 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
 
     /// <summary>The latest loss of the group that holds the map, after which the map was compared with the groups. See <see cref="ShardMapTable.LossAsync"/>.</summary>
     public long LossAt { get; init; }
+
+    /// <summary>The regions that an operator has closed. One that still has a shard opens again if it has keys.</summary>
+    public IReadOnlyList<string> Closed { get; init; } = [];
+
+    /// <summary>The regions that have groups, or are closed.</summary>
+    public IEnumerable<string> Regions => Groups.Select(group => group.Home).Where(home => home.Length > 0).Union(Closed);
 
     /// <summary>All groups of the keyspace.</summary>
     public IEnumerable<Shard> Groups => Shards.Concat(Spares);
@@ -62,7 +71,7 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
         var shards =
             from i in Enumerable.Range(0, founding.Count)
             let home = founding.HomeOf(i)
-            let holders = HoldersOf(rings[home], i, settings)
+            let holders = HoldersOf(rings[home], i, settings.CopiesIn(home), settings)
             select new Shard(founding.RangeOf(i).From, GroupOf(settings.Name, first + i), holders) { Home = home };
 
         // The positions of watches in an earlier generation are too old for this map.
@@ -70,11 +79,11 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
     }
 
     /// <summary>The nodes on which a group begins. The next number begins with the next node.</summary>
-    private static List<NodeId> HoldersOf(List<NodeId> ring, int number, KeyspaceSettings settings)
+    private static List<NodeId> HoldersOf(List<NodeId> ring, int number, int copies, KeyspaceSettings settings)
     {
         var first = number % ring.Count;
         var nodes = ring[first..].Concat(ring[..first]).Select(node => new FirstNodes.Candidate(node, settings.ZoneOf(node)));
-        return FirstNodes.Choose(nodes, settings.CopiesWanted, []);
+        return FirstNodes.Choose(nodes, copies, []);
     }
 
     /// <summary>The nodes of each home, in the order in which they get shards.</summary>
@@ -114,6 +123,28 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
         var number = NumberOf(group) - FirstNumberOf(Generation) + 1;
         return number > Founding.Count ? null : Founding.RangeOf(number - 1);
     }
+
+    public bool IsClosed(string region) => Closed.Contains(region);
+
+    public bool HasShardIn(string region) => Shards.Any(shard => shard.Home == region);
+
+    /// <summary>False when the place of a request is in a region without a shard.</summary>
+    public bool Accepts(ReadOnlySpan<byte> place, string region)
+    {
+        var home = Shards[Find(place)].Home;
+        var takesAllRegions = home.Length == 0;     // on a development node
+        return home == region || takesAllRegions || (IsClosed(region) && IsWhereScanContinues(place));
+
+        // The previous shard may have named this place just before the region was closed. No key has it.
+        bool IsWhereScanContinues(ReadOnlySpan<byte> at) => at.SequenceEqual(Order.HomeOf(region));
+    }
+
+    /// <summary>True for the hand-over in which a region gives its last range to another one. It must not carry a key.</summary>
+    public bool ClosesRegion(RangeMove move) => HomeOf(move.Source) != HomeOf(move.Target) && RangeOf(move.Target) is not null;
+
+    /// <summary>True when a region without a shard can get one now from the shard that has its places.</summary>
+    public bool CanExtend(string home, Func<GroupId, bool> hasLeader) =>
+        Shards[Find(Order.HomeOf(home))].Group is var holder && hasLeader(holder) && !IsMoving(holder) && !IsArriving(home);
 
     // ---- Earlier versions ----
 
@@ -161,6 +192,8 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
     public ShardMap Split(GroupId group, string keyspace, IReadOnlyList<NodeId> nodes, byte[]? middle = null)
     {
         var (range, home) = (Movable(group), HomeOf(group));
+        if (IsClosed(home))
+            throw Refused($"region {home} is being closed, so {group} cannot be split");
         middle ??= Order.IsSorted ? null : range.Middle(Order.HomeOf(home));
         if (middle is null || !range.Contains(middle) || middle.AsSpan().SequenceEqual(range.From))
             throw Refused($"{group} has only one {(Order.IsSorted ? "shard key" : "place")}, and cannot be split");
@@ -180,7 +213,8 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
             var hasRoom = Groups.Count() + added.Count < KeyspaceSettings.MaxShards;
             if (!hasRoom || settings.NodesOf(home).Count == 0)
                 continue;
-            added.Add(new Shard(place, GroupOf(settings.Name, number + 1), HoldersOf(rings[home], number, settings)) { Home = home });
+            var holders = HoldersOf(rings[home], number, settings.CopiesIn(home), settings);
+            added.Add(new Shard(place, GroupOf(settings.Name, number + 1), holders) { Home = home });
             number++;
         }
 
@@ -193,12 +227,14 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
     }
 
     /// <summary>Begins to hand all places of a shard to the shard before it, or to the next if it is the first.</summary>
+    /// <remarks>Only the last shard of a closed region goes to another region.</remarks>
     /// <exception cref="OperationFailedException">The shard cannot be merged now.</exception>
     public ShardMap Merge(GroupId group)
     {
         var (range, home) = (Movable(group), HomeOf(group));
         var number = Find(range.From);
         var target = number > 0 && Shards[number - 1].Home == home ? Shards[number - 1] : number + 1 < Shards.Count && Shards[number + 1].Home == home ? Shards[number + 1]
+            : IsClosed(home) && Shards.Count > 1 ? Shards[number > 0 ? number - 1 : 1]
             : throw Refused($"{group} is the only shard{(home.Length > 0 ? $" of region {home}" : "")}, so there is no other to merge it into");
         _ = Movable(target.Group);
         return Begin(range, group, target.Group);
@@ -208,7 +244,7 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
     /// <exception cref="OperationFailedException">The shard that has these places cannot be split now.</exception>
     public ShardMap Extend(string home, KeyspaceSettings settings)
     {
-        if (Groups.Any(shard => shard.Home == home))
+        if (HasShardIn(home) || IsArriving(home) || IsClosed(home))
             return this;
         var first = Order.HomeOf(home);
         var holder = Shards[Find(first)];
@@ -216,7 +252,28 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
         // The holder's own keys come before those of the new region, unless the new region is the first of all.
         var next = Order.HomeOf(holder.Home);
         var part = next.AsSpan().SequenceCompareTo(first) < 0 ? range with { From = first } : range with { To = next };
-        return Begin(part, holder.Group, home, settings.Name, HoldersOf(RingsOf(settings)[home], 0, settings));
+        return Begin(part, holder.Group, home, settings.Name, HoldersOf(RingsOf(settings)[home], 0, settings.CopiesIn(home), settings));
+    }
+
+    /// <summary>Notes that a region should have no shard.</summary>
+    /// <exception cref="OperationFailedException">No open region could take its places.</exception>
+    public ShardMap Close(string region, string keyspace) =>
+        IsClosed(region) ? this
+        : Shards.All(shard => shard.Home == region || IsClosed(shard.Home))
+            ? throw Refused($"{region} is the last region of keyspace '{keyspace}': start another region first, or delete the keyspace")
+        : Next() with { Closed = [.. Closed, region] };
+
+    public ShardMap Open(string region) => IsClosed(region) ? Next() with { Closed = [.. Closed.Except([region])] } : this;
+
+    /// <summary>Takes the home from the groups of a region without a shard. Any node may hold them, and no split uses them.</summary>
+    /// <remarks>So the nodes of the region can leave, and a hand-over that was given up can end.</remarks>
+    public ShardMap ReleaseSpares(string region)
+    {
+        var inUse = Moves.Where(move => move.State is MoveState.Open or MoveState.Taken);
+        var released = Spares.Where(spare => spare.Home == region && !inUse.Any(move => move.Occupies(spare.Group))).ToList();
+        return released.Count == 0 || HasShardIn(region)
+            ? this
+            : Next() with { Spares = [.. Spares.Select(spare => released.Contains(spare) ? spare with { Home = "" } : spare)] };
     }
 
     /// <summary>Decides which shard owns the range of a hand-over. Nothing changes when that is decided already.</summary>
@@ -273,7 +330,10 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
 
     private string HomeOf(GroupId group) => Groups.First(shard => shard.Group == group).Home;
 
-    private bool IsMoving(GroupId group) => Moves.Any(move => move.Occupies(group));
+    /// <summary>True while a group cannot take part in another hand-over.</summary>
+    public bool IsMoving(GroupId group) => Moves.Any(move => move.Occupies(group));
+
+    private bool IsArriving(string home) => Spares.Any(spare => spare.Home == home && IsMoving(spare.Group));
 
     private static OperationFailedException Refused(string why) => new(Outcome.Failed, why);
 
@@ -332,6 +392,9 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
             writer.Int64(shard.Forgotten.Taken);
         }
 
+        // Numbered fields follow. Released versions do not read them.
+        foreach (var region in Closed)
+            new FieldWriter(writer).Text(ClosedField, region);
         return writer.ToArray();
     }
 
@@ -348,7 +411,22 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
         var remembered = ByteReader.Array(ref reader, 4 + 8 + 8, (ref ByteReader r) => (Group: GroupOf(keyspace, r.Int32()), Forgotten: (r.Int64(), r.Int64()))).ToLookup(shard => shard.Group, shard => shard.Forgotten);
         if (shards is not [{ From: [] }, ..] || shards.Zip(shards.Skip(1)).Any(pair => pair.First.From.AsSpan().SequenceCompareTo(pair.Second.From) >= 0))
             throw Malformed;
-        return new ShardMap(founding, [.. shards.Select(Remembering)]) { Version = version, Forgotten = forgotten, LossAt = lossAt, Spares = [.. spares.Select(Remembering)], Moves = moves };
+        var closed = new List<string>();
+        for (var field = new FieldReader(bytes[^reader.Remaining..]); field.Next();)
+        {
+            if (field.Number == ClosedField)
+                closed.Add(field.Text());
+        }
+
+        return new ShardMap(founding, [.. shards.Select(Remembering)])
+        {
+            Version = version,
+            Forgotten = forgotten,
+            LossAt = lossAt,
+            Spares = [.. spares.Select(Remembering)],
+            Moves = moves,
+            Closed = closed,
+        };
 
         Shard Remembering(Shard shard) => shard with { Forgotten = remembered[shard.Group].FirstOrDefault() };
 

@@ -20,7 +20,7 @@ internal sealed class ShardMaps(Keyspace keyspace, KeyspaceSettings? settings, A
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _lock = new();
-    private readonly HashSet<GroupId> _started = [];
+    private readonly HashSet<(GroupId Group, string Home)> _started = [];        // a released group may begin on other nodes
     private bool _isRefused;
 
     /// <summary>This node.</summary>
@@ -84,7 +84,7 @@ internal sealed class ShardMaps(Keyspace keyspace, KeyspaceSettings? settings, A
                     return;
                 }
 
-                foreach (var group in map.Groups.Where(group => _started.Add(group.Group)))
+                foreach (var group in map.Groups.Where(group => _started.Add((group.Group, group.Home))))
                     start(Here(settings.GroupOf(map, group), settings.NodesOf(group.Home)));
                 if (keyspace.Map is null)
                     log.Info("keyspace '{0}' has {1} shards", keyspace.Name, map.Shards.Count);
@@ -107,7 +107,7 @@ internal sealed class ShardMaps(Keyspace keyspace, KeyspaceSettings? settings, A
 
         if (settings.IsOpen)
             return null;
-        return map.Groups.FirstOrDefault(shard => shard.Home.Length > 0 && !settings.Homes.Contains(shard.Home)) is { Home: var home }
+        return map.Shards.FirstOrDefault(shard => shard.Home.Length > 0 && !settings.Homes.Contains(shard.Home)) is { Home: var home }
             ? $"the keyspace has keys of region {home}, and this node knows no node there that may hold shards: "
                 + $"add nodes to actors.regions.{home}"
             : null;

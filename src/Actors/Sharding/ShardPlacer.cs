@@ -1,5 +1,7 @@
 using Actors.Balancing;
 using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Operations;
 
 namespace Actors.Sharding;
 
@@ -24,7 +26,7 @@ internal sealed class ShardPlacer(
     }
 
     /// <summary>Surveys all shards, and takes the next steps.</summary>
-    /// <exception cref="Replication.Operations.OperationFailedException">The group with the maps does not answer.</exception>
+    /// <exception cref="OperationFailedException">The group with the maps does not answer.</exception>
     public async Task PlaceAsync(CancellationToken stop)
     {
         if (keyspaces().Count == 0)
@@ -38,6 +40,8 @@ internal sealed class ShardPlacer(
         var steps = (isOn ? placement : OnlyDecommissions(placement)).Plan();
         await placer.TakeAsync(steps).ConfigureAwait(false);
 
+        foreach (var survey in surveys)
+            survey.Balancer.ReconcileRegions(survey.Shards, isOn);
         var changed = steps.Select(step => step.Group).ToHashSet();
         foreach (var survey in surveys.Where(survey => isOn && !survey.Shards.Any(shard => changed.Contains(shard.Group.Id))))
             survey.Balancer.Reshape(survey.Shards);
@@ -74,8 +78,16 @@ internal sealed class ShardPlacer(
     }
 
     /// <summary>The first map of a keyspace, on the nodes with the fewest copies.</summary>
+    /// <remarks>It leaves out the regions that are closed, or have too few nodes.</remarks>
+    /// <exception cref="OperationFailedException">No region is left.</exception>
     public ShardMap FirstMapOf(KeyspaceSettings settings)
     {
+        List<string> closed = settings.HasHomes ? [.. keyspaces().SelectMany(other => other.Keyspace.Map?.Closed ?? []).Distinct()] : [];
+        var homes = settings.Homes.Except(closed).Where(home => KeyspaceRegions.Shortage(settings, home) is null)
+            .Take(settings.Shards > 0 ? settings.Shards : int.MaxValue);        // further regions get their shards later
+        settings = settings with { Nodes = [.. settings.Nodes.Intersect(homes.SelectMany(settings.NodesOf))] };
+        if (settings.Nodes.Count == 0)
+            throw new OperationFailedException(Outcome.Unavailable, $"no region has enough nodes for keyspace '{settings.Name}' yet");
         var load = new CopiesPerNode(KnownCopies().Select(copy => copy.Node));
 
         // The keyspaces of one configuration begin at the same moment. So each one leaves room for those before it.
@@ -86,7 +98,7 @@ internal sealed class ShardPlacer(
                 load.Add(node);
         }
 
-        return ShardMap.Found(settings, load);
+        return ShardMap.Found(settings, load) with { Closed = closed };
     }
 
     /// <summary>The recorded copies. A shard without a record counts on the nodes on which it begins.</summary>

@@ -6,32 +6,38 @@ using Akka.Event;
 
 namespace Actors.Sharding;
 
-/// <summary>Gives a new region a shard, and splits and merges the shards of a keyspace as <see cref="ShardSizes"/> decides.</summary>
+/// <summary>Splits and merges the shards of a keyspace as <see cref="ShardSizes"/> decides.</summary>
 internal sealed class ShardReshaper(Func<KeyspaceSettings> present, Keyspace keyspace, ILoggingAdapter log)
 {
     private readonly ShardSizes _sizes = new(present());
 
     private TimeSpan Now => keyspace.Time.GetElapsedTime(0);
 
-    /// <summary>Makes the next change, unless another one is under way: each change copies data.</summary>
+    /// <summary>Makes the next change, unless another one copies data. A hand-over that is stuck holds up only its own shards.</summary>
     /// <param name="looks">The size and load of each shard.</param>
     /// <param name="stop">Ends the waiting for the change.</param>
     public async Task ContinueAsync(IReadOnlyList<GroupSurvey> looks, CancellationToken stop)
     {
-        if (keyspace.Map is not { } map || map.Moves.Any(move => move.IsUnderWay))
+        var measured = looks.ToDictionary(look => look.Group.Id);
+        if (keyspace.Map is not { } map || map.Moves.Any(move => move.State is MoveState.Open && IsLed(move.Source) && IsLed(move.Target)))
             return;
         var settings = present();
-        (_sizes.Settings, _sizes.Founded) = (settings, map.Founding.Count);
-        var measured = looks.ToDictionary(look => look.Group.Id);
-        if (settings.Homes.FirstOrDefault(home => map.Groups.All(shard => shard.Home != home)) is { } home)
-            await LogAsync($"region {home} gets a shard", keyspace.ExtendAsync(home, settings)).ConfigureAwait(false);
-        else if (map.Shards.All(shard => measured.ContainsKey(shard.Group)) && _sizes.Next([.. map.Shards.Select(SizeOf)], Now) is { } step)
+        (_sizes.Settings, _sizes.Founded) = (settings, map.Founding.Count / map.Founding.Homes.Count);
+        var blockedHomes = map.Shards.Select(shard => shard.Home).Distinct().Where(IsBlocked).ToHashSet();
+        if (map.Shards.All(shard => measured.ContainsKey(shard.Group)) && _sizes.Next([.. map.Shards.Select(SizeOf)], Now) is { } step)
             await TakeAsync(step, stop).ConfigureAwait(false);
+
+        bool IsLed(GroupId group) => measured.GetValueOrDefault(group) is { Group.Primary.IsNone: false };
+
+        // On a development node, one shard has the keys of all regions, and no place divides them.
+        bool IsBlocked(string home) =>
+            map.IsClosed(home) || KeyspaceRegions.Shortage(settings, home) is not null || (map.Order.HasHomes && home.Length == 0);
 
         ShardSize SizeOf(Shard shard, int number) =>
             new(shard.Group, shard.Home, measured[shard.Group].Bytes, measured[shard.Group].Group.EntriesPerSecond)
             {
                 Width = map.Order.IsSorted ? 0 : map.RangeOf(number).Width(map.Order.HomeOf(shard.Home)),
+                IsBlocked = blockedHomes.Contains(shard.Home) || map.IsMoving(shard.Group) || !IsLed(shard.Group),
             };
     }
 

@@ -11,6 +11,9 @@ internal sealed record ShardSize(GroupId Group, string Home, long Bytes, double 
 {
     /// <summary>See <see cref="PlaceRange.Width"/>; 0 in a sorted keyspace.</summary>
     public UInt128 Width { get; init; }
+
+    /// <summary>True when the shard cannot take part in a hand-over now. The others do not wait for it.</summary>
+    public bool IsBlocked { get; init; }
 }
 
 /// <summary>How the range of a shard should change.</summary>
@@ -42,8 +45,8 @@ internal sealed class ShardSizes(KeyspaceSettings settings)
     /// <summary>The settings with the present nodes.</summary>
     public KeyspaceSettings Settings { get; set; } = settings;
 
-    /// <summary>The number of shards with which the keyspace began. The default of the settings may be another one by now.</summary>
-    public int Founded { get; set; } = settings.Shards;
+    /// <summary>The number of shards with which a home began. The default of the settings may be another one by now.</summary>
+    public int Founded { get; set; } = settings.Shards / Math.Max(1, settings.Homes.Count);
 
     private ShardPace Pace => Settings.Pace;
 
@@ -69,22 +72,24 @@ internal sealed class ShardSizes(KeyspaceSettings settings)
     /// <summary>The steps that the present sizes and loads ask for, among the shards of one home.</summary>
     private IEnumerable<(GroupId Group, Reshaping How)> Wanted(List<ShardSize> shards)
     {
-        foreach (var shard in shards.Where(shard => shard.Bytes > Settings.SplitAboveBytes).OrderByDescending(shard => shard.Bytes))
+        var free = shards.FindAll(shard => !shard.IsBlocked);
+        foreach (var shard in free.Where(shard => shard.Bytes > Settings.SplitAboveBytes).OrderByDescending(shard => shard.Bytes))
             yield return (shard.Group, Reshaping.SplitData);
 
         // A shard with more than a node's share overloads any node that leads it. The placement can spread smaller loads.
         var evenShare = shards.Sum(shard => shard.EntriesPerSecond) / Math.Max(1, Settings.NodesOf(shards[0].Home).Count);
         var most = Settings.SplitAboveWrites == 0 ? double.MaxValue : Math.Max(Settings.SplitAboveWrites, MostOfEvenShare * evenShare);
-        foreach (var shard in shards.Where(shard => shard.EntriesPerSecond > most).OrderByDescending(shard => shard.EntriesPerSecond))
+        foreach (var shard in free.Where(shard => shard.EntriesPerSecond > most).OrderByDescending(shard => shard.EntriesPerSecond))
             yield return (shard.Group, Reshaping.SplitWrites);
 
         var forNodes = Settings.GrowsWithNodes ? Settings.NodesOf(shards[0].Home).Count : 0;
-        if (shards.Count < forNodes)
-            yield return (shards.MaxBy(shard => shard.Width)!.Group, Reshaping.SplitForNode);
+        if (shards.Count < forNodes && free.Count > 0)
+            yield return (free.MaxBy(shard => shard.Width)!.Group, Reshaping.SplitForNode);
 
-        if (shards.Count <= Math.Max(forNodes, Founded / Settings.Homes.Count))
+        if (shards.Count <= Math.Max(forNodes, Founded))
             yield break;
-        foreach (var (_, second) in shards.Zip(shards.Skip(1)).Where(AreSmall))
+        var neighbours = shards.Zip(shards.Skip(1)).Where(pair => !pair.First.IsBlocked && !pair.Second.IsBlocked);
+        foreach (var (_, second) in neighbours.Where(AreSmall))
             yield return (second.Group, Reshaping.Merge);
     }
 

@@ -34,10 +34,27 @@ public interface IClusterAdmin
     Task<NodeList> NodesAsync(CancellationToken cancellation = default);
 
     /// <summary>Begins to move all copies away from these nodes for good. The cluster continues by itself, also after restarts.</summary>
-    /// <param name="nodes">The nodes. The call is refused when too few would remain. It may be repeated.</param>
+    /// <param name="nodes">The nodes. The call is refused when too few would remain, or too few regions. It may be repeated.</param>
     /// <param name="isDead">True for machines that are gone. Their data folders can never come back.</param>
     /// <param name="cancellation">Ends the waiting.</param>
     Task DecommissionAsync(IReadOnlyCollection<NodeId> nodes, bool isDead = false, CancellationToken cancellation = default);
+
+    /// <summary>Begins to decommission living nodes, even if a keyspace then cannot keep its promise <c>survive = region</c>.</summary>
+    Task ForceDecommissionAsync(IReadOnlyCollection<NodeId> nodes, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot force a decommission");
+
+    /// <summary>The regions with their nodes, shards and promises, in the order of their names. It needs no quorum.</summary>
+    Task<IReadOnlyList<RegionStatus>> RegionsAsync(CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot list regions");
+
+    /// <summary>Takes its shards from a region, so that its nodes can leave. Its keys are refused until it is opened.</summary>
+    /// <remarks>The call is refused when the region has keys, also one that is written meanwhile. It may be repeated.</remarks>
+    Task CloseRegionAsync(string region, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot close a region");
+
+    /// <summary>Lets a closed region get shards again when it has enough nodes. It does not wait for that.</summary>
+    Task OpenRegionAsync(string region, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot open a region");
 
     /// <summary>How far a decommission has come. The machine may be turned off only when it is done.</summary>
     Task<DecommissionProgress> GetDecommissionAsync(NodeId node, CancellationToken cancellation = default);

@@ -42,7 +42,7 @@ internal static class Destinations
             return Destination.None(keyspace.TooFewParts(key));
         var space = keyspace.Order.SpaceOf(shardKey);
         var shard = map.Shards[map.Find(space)];
-        return keyspace.Order.RegionOf(space) is [_, ..] region && shard.Home != region
+        return keyspace.Order.RegionOf(space) is [_, ..] region && !map.Accepts(space, region)
             ? Destination.None($"keyspace '{keyspace.Name}' has no region '{region}'")
             : new Destination(shard.Group, space);
     }

@@ -30,8 +30,10 @@ public sealed record ClusterReport(
     /// <summary>The group that survives the fewest failures; null while none has begun. Among equals, system groups come last.</summary>
     public GroupHealth? Weakest => Groups.MinBy(group => (group.Survives, ReservedGroups.Contains(group.Group), group.Group));
 
-    /// <summary>Lines about slow, filling and damaged disks, members that writes do not wait for, and calls that hang.</summary>
-    public IReadOnlyList<string> Warnings => [.. DiskAdvice.For(Replicas), .. TrailingLines(), .. MachineFaultLines()];
+    /// <summary>Lines about bad disks, members that writes do not wait for, calls that hang, and broken promises.</summary>
+    public IReadOnlyList<string> Warnings => [.. DiskAdvice.For(Replicas), .. TrailingLines(), .. MachineFaultLines(), .. BrokenPromises];
+
+    internal IReadOnlyList<string> BrokenPromises { get; init; } = [];
 
     internal IReadOnlyList<TransferProgress> Transfers { get; init; } = [];
 

@@ -27,11 +27,18 @@ internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Deco
             .Select(group => self.SettingsOf(group.Id)).OfType<GroupSettings>()
             .Select(group => new GroupDiagnosis(group, root?.Local, [.. byGroup[group.Id.Name]], isDirectoryStuck)).ToList();
         var copies = RestoredCopy.UnfinishedIn(root?.Local.Copy).FindAll(copy => groups.Exists(group => copy.Has(group.Id)));
-        List<Trouble> stuck = [.. diagnoses.Select(group => group.Trouble).OfType<Trouble>().Select(WithoutLoss)];
+        var regions = new RegionSurvey(self.Balancers, root?.Local.Copy ?? RootCopy.Empty, answers);
+        List<Trouble> stuck = [.. diagnoses.Select(group => group.Trouble).OfType<Trouble>().Select(WithoutLoss).Select(regions.Explained)];
         stuck.RemoveAll(trouble => trouble.Kind is TroubleKind.Waiting && IsOfCopy(trouble.Group));
         stuck.AddRange(copies.Select(copy => copy.Trouble));
         if (only is null)
-            stuck = [.. OfCluster(stuck), .. stuck, .. self.Balancers.SelectMany(each => OfKeyspace(each.Keyspace, stuck))];
+        {
+            var waits = regions.Waits.ToList();
+            var ofKeyspaces = self.Balancers.SelectMany(each => OfKeyspace(each.Keyspace, stuck))
+                .Where(each => !waits.Exists(wait => wait.Group == each.Group));      // a region explains a missing map better
+            stuck = [.. OfCluster(stuck), .. waits, .. stuck, .. ofKeyspaces];
+        }
+
         var full = diagnoses.Select(group => group.LackOfSpace).OfType<Trouble>();
         return new ClusterReport(
             await NodesAsync(answers).ConfigureAwait(false),
@@ -40,6 +47,7 @@ internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Deco
             [.. stuck, .. full, .. Divergences(groups.SelectMany(group => byGroup[group.Id.Name]))])
         {
             Retired = retired,
+            BrokenPromises = only is null ? [.. regions.Breaches] : [],
             Transfers = TransferProgress.In(answers),
             WithEnoughGoodDisks = diagnoses.Where(group => group.HasEnoughGoodDisks).Select(group => group.Name).ToHashSet(),
         };
@@ -79,8 +87,10 @@ internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Deco
         return from move in map.Moves
                let cause = stuck.Find(each => each.Group == move.Source || each.Group == move.Target || each.Group == ShardMaps.Group)
                where move.IsUnderWay && cause is not null
+               let isFinal = move.State is MoveState.Taken && cause.Group == move.Target
+               let what = isFinal ? "is decided, and its keys wait" : "waits"
                select new Trouble(
-                   move.Source, TroubleKind.HandOver, $"the hand-over from {move.Source} to {move.Target} waits: {cause.Line}");
+                   move.Source, TroubleKind.HandOver, $"the hand-over from {move.Source} to {move.Target} {what}: {cause.Line}");
     }
 
     private IEnumerable<Trouble> OfCluster(List<Trouble> stuck)

@@ -1,6 +1,7 @@
 using Actors.Broadcast;
 using Actors.Membership;
 using Actors.Replication.Operations;
+using Actors.Sharding;
 using Akka.Event;
 using static Actors.Replication.Operations.GroupOperator;
 
@@ -25,11 +26,16 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
 
     private RootCopy Copy => root.Local.Copy;
 
+    // The other promises need only enough nodes, without which no decommission can end.
+    private IEnumerable<KeyspaceSettings> SurvivingKeyspaces =>
+        self.Balancers.Where(each => each.Keyspace.Map is not null).Select(each => each.Settings).Where(each => each.SurvivesRegion);
+
     /// <summary>Marks the nodes, so that the placers move their copies. Nothing changes when the call is refused.</summary>
-    public async Task BeginAsync(IReadOnlyCollection<NodeId> nodes, bool isDead)
+    /// <param name="mayBreakPromises">The operator's override. Dead nodes need none, because their copies are gone anyway.</param>
+    public async Task BeginAsync(IReadOnlyCollection<NodeId> nodes, bool isDead, bool mayBreakPromises = false)
     {
         var up = await root.UpAsync().ConfigureAwait(false);
-        for (var round = 1; round < Rounds && !isDead && !nodes.All(up.Contains); round++)
+        for (var round = 1; round < Rounds && !isDead && (!nodes.All(up.Contains) || WhyForceIsNeeded(Copy) is not null); round++)
             up = up.Union(await root.UpAsync().ConfigureAwait(false)).ToHashSet();
         if (isDead && nodes.FirstOrDefault(node => up.Contains(node) && !Copy.IsGone(node)) is { IsNone: false } alive)
             throw Refused($"{alive} answers, so it is not dead: leave out --dead");
@@ -49,12 +55,26 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
             // A root in doubt must hear of dead nodes, however few remain.
             if (next.Exists(node => !node.IsLeaving) && (copy.Cluster.IsSettled || !isDead) && WhyTooFew(copy, nodes) is { } why)
                 throw Refused(why);
+            if (next.Count > 0 && WhyForceIsNeeded(copy) is { } breach)
+                throw Refused($"{breach}: start another node first, or add --force");
             return next.SelectMany(node => RowsOf(node with { State = NodeState.Draining, IsDead = isDead }));
 
             NodeRecord RecordIn(NodeId name) => copy.Node(name) ?? (copy.Groups.Values.Any(group => group.Nodes.Contains(name))
                 ? new NodeRecord(new NodeCard(name), NodeState.Joining)
                 : throw Unknown(name));
         }).ConfigureAwait(false);
+
+        // A promise that the nodes cannot keep anyway is no reason to refuse.
+        string? WhyForceIsNeeded(RootCopy copy) => isDead || mayBreakPromises ? null : (
+            from keyspace in SurvivingKeyspaces
+            let present = keyspace.Nodes.Where(node => !copy.IsLeaving(node)).ToList()
+            let remaining = present.Except(nodes).ToList()
+            let answering = remaining.FindAll(up.Contains)
+            let breach = BreachOf(keyspace, answering, nodes)
+            let isCause = BreachOf(keyspace, [.. answering.Union(present.Intersect(nodes))], nodes) is null
+                || (BreachOf(keyspace, present, nodes) is null && BreachOf(keyspace, remaining, nodes) is not null)
+            where breach is not null && isCause
+            select breach).FirstOrDefault();
     }
 
     /// <summary>Lets a draining node hold copies again.</summary>
@@ -74,8 +94,9 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
         return (Copy.IsLeaving(name) ? Copy : await root.Table.ReadAsync().ConfigureAwait(false)).Node(name) switch
         {
             null => throw Unknown(name),
-            { State: NodeState.Removed } => new DecommissionProgress(name, true, []),
-            { State: NodeState.Draining } node => new DecommissionProgress(name, false, await WaitingAsync(node).ConfigureAwait(false)),
+            { State: NodeState.Removed } => new DecommissionProgress(name, true, []) { Warnings = WarningsFor(name) },
+            { State: NodeState.Draining } node =>
+                new DecommissionProgress(name, false, await WaitingAsync(node).ConfigureAwait(false)) { Warnings = WarningsFor(name) },
             _ => throw Refused($"{name} is not being decommissioned"),
         };
     }
@@ -119,6 +140,18 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
         .Where(folder => folder != default && node.IsGone)
         .Select(folder => new RootRow(NodeRecord.TombstoneOf(folder), [])).Append(node.ToRow());
 
+    private static string? BreachOf(KeyspaceSettings keyspace, IReadOnlyCollection<NodeId> remaining, IEnumerable<NodeId> leaving) =>
+        KeyspacePromise.Breach(keyspace, home: "", remaining) is { } breach
+            ? $"without {string.Join(", ", leaving)}, keyspace '{keyspace.Name}' breaks its promise {KeyspacePromise.TextOf(keyspace)}, "
+                + $"because each shard {breach}"
+            : null;
+
+    private List<string> WarningsFor(NodeId node) =>
+    [
+        .. SurvivingKeyspaces
+            .Select(keyspace => BreachOf(keyspace, [.. keyspace.Nodes.Except([node, .. keyspace.Leaving])], [node])).OfType<string>(),
+    ];
+
     private KeyNotFoundException Unknown(NodeId name) =>
         new($"the cluster has no node '{name}': it has {string.Join(", ", root.Local.Nodes)}");
 
@@ -132,7 +165,7 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
 
         List<NodeId> usable = [.. copy.Usable.Select(node => node.Name)];
         var homes = self.Balancers.SelectMany(balancer => balancer.NodesOfShards()).ToDictionary();
-        foreach (var group in copy.Groups.Values.Where(group => group.Nodes.Any(Leaves)))
+        foreach (var group in copy.Groups.Values.Where(group => group.Nodes.Any(Leaves) || group.Left.Any(IsStillDraining)))
         {
             var needed = Math.Max(group.LeastCopies, self.SettingsOf(group.Group)?.MinInView ?? 1);
             var remaining = group.Nodes.Union(homes.GetValueOrDefault(group.Group, usable)).Count(node => !Leaves(node));
@@ -146,6 +179,9 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
         return null;
 
         bool Leaves(NodeId node) => leaving.Contains(node) || copy.IsLeaving(node);
+
+        // A node that has left a group waits until the group has all its copies again.
+        bool IsStillDraining(NodeId node) => leaving.Contains(node) && copy.Node(node) is { State: NodeState.Draining };
     }
 
     private async Task<IReadOnlyList<string>> BroadcastObstaclesAsync(BroadcastMoves moves, NodeId node)

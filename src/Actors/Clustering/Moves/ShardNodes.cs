@@ -18,7 +18,13 @@ internal sealed class ShardNodes(LocalRoot local) : IShardNodes
     {
         var cards = local.Copy.Nodes.Values.Where(node => node.State is not NodeState.Removed).Select(node => node.Card).ToList();
         var holders = cards.FindAll(card => card.Keyspaces.Contains((keyspace.Name, true)));
-        return !keyspace.IsOpen || holders.Count == 0 || !local.Copy.Cluster.IsSettled ? keyspace : keyspace with
+        if (!local.Copy.Cluster.IsSettled)
+            return keyspace;
+        keyspace = keyspace with { Leaving = [.. Leaving] };
+        if (!keyspace.IsOpen)
+            return keyspace;
+        keyspace = keyspace with { ClusterSize = Math.Max(1, local.Copy.Usable.Count()) };
+        return holders.Count == 0 ? keyspace : keyspace with
         {
             Nodes = [.. holders.Select(card => card.Name)],
             AwaitedNodes = local.Copy.Usable.Count(card => card.Keyspaces.All(each => each.Name != keyspace.Name)),

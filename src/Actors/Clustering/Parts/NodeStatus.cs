@@ -48,4 +48,8 @@ public sealed record NodeList(string ClusterId, string Condition, IReadOnlyList<
 /// <param name="Node">The node.</param>
 /// <param name="IsDone">True when the machine may be turned off.</param>
 /// <param name="Waiting">One line for each group that the decommission still waits for.</param>
-public sealed record DecommissionProgress(NodeId Node, bool IsDone, IReadOnlyList<string> Waiting);
+public sealed record DecommissionProgress(NodeId Node, bool IsDone, IReadOnlyList<string> Waiting)
+{
+    /// <summary>One line for each keyspace whose promise the remaining nodes cannot keep.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+}

@@ -86,7 +86,7 @@ internal sealed class Beginnings(TimeProvider time, Func<NodeId, bool> isUp)
         var wanted = Math.Min(copies, usable.Count);
         var isBest = usable.Where(isUp).All(Offers)
             || (offering.Count >= wanted && preferred.Count > 0 && preferred.Where(isUp).All(Offers));
-        var isEnough = offering.Count >= Math.Max(Quorum.Majority(wanted), Math.Min(wanted, offer.MinInView));
+        var isEnough = offering.Count >= FirstNodes.Needed(wanted, offer.MinInView);
         return isEnough && (isBest || time.GetElapsedTime(_offeredAt[offer.Group]) >= Patience)
             ? Choose(offering, wanted, preferred, load, total)
             : [];

@@ -24,8 +24,10 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random,
     {
         if (!isLate)
             _startedWithNode.Add(group.Id);
-        if ((!group.IsLossy || group.Placing is Placing.Copies) && group.Id != ReservedGroups.Root)
-            _groups.TryAdd(group.Id, (group, null));
+        if (_groups.TryGetValue(group.Id, out var known))
+            _groups[group.Id] = known with { Settings = known.Settings with { MayBeHere = group.MayBeHere } };
+        else if ((!group.IsLossy || group.Placing is Placing.Copies) && group.Id != ReservedGroups.Root)
+            _groups.Add(group.Id, (group, null));
     }
 
     /// <summary>Draws a ticket. It must be durable before another node hears of it.</summary>

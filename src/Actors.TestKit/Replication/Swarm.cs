@@ -51,6 +51,9 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
     /// <summary>A cluster whose machines come and go; see <see cref="ClusterSwarm"/>.</summary>
     public static readonly Swarm Cluster = new("cluster", ClusterSwarm.Run) { HasMembers = false };
 
+    /// <summary>Regions that are added, mistyped, lost and closed; see <see cref="RegionSwarm"/>.</summary>
+    internal static readonly Swarm Regions = new("regions", RegionSwarm.Run) { HasMembers = false };
+
     /// <summary>Backups and restores of a whole cluster; see <see cref="BackupSwarm"/>.</summary>
     internal static readonly Swarm Backup = new("backup", BackupSwarm.Run) { HasMembers = false };
 
@@ -67,7 +70,7 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
     public static readonly IReadOnlyList<Swarm> All =
     [
         PrimaryBackup, Chain, Craq, Change, Disks, Lossy, Delivery, Broadcast, Byzantine, Plumtree, Keyspace, Cluster, Backup, Bank,
-        Transactions, RunOnce, FullDisks, SlowDisks,
+        Transactions, RunOnce, FullDisks, SlowDisks, Regions,
     ];
 
     /// <summary>False when <see cref="SwarmOptions.Nodes"/> and <see cref="SwarmOptions.Down"/> have no meaning for the protocol.</summary>

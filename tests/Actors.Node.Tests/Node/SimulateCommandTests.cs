@@ -85,7 +85,7 @@ public sealed class SimulateCommandTests
     [InlineData("--time-limit 0", "--time-limit must be a number from 1 to 86400.")]
     [InlineData("--protocol paxos", "--protocol 'paxos' is unknown; known are: primary-backup, chain, craq, change, disks, lossy, "
         + "delivery, broadcast, byzantine, plumtree, keyspace, cluster, backup, bank, transactions, run-once, "
-        + "full-disks, slow-disks, edges.")]
+        + "full-disks, slow-disks, regions, edges.")]
     [InlineData("--seeds 9-1", "--seeds must be two numbers of at least 0, the first not above the second, such as 1-10000.")]
     [InlineData("--seeds 1-x", "--seeds must be two numbers of at least 0, the first not above the second, such as 1-10000.")]
     [InlineData("--seed 1-2", "--seed must be a number of at least 0.")]

@@ -9,6 +9,7 @@ public sealed class FailedSeedsTests
 {
     [Theory, Gate]
     [InlineData("bank", 6000152)]           // a shard that ran once got a copy on a node with the release before the switch
+    [InlineData("regions", 125)]        // a decommission waited for a copy in a region with a mistyped node, and the status was silent
     [InlineData("slow-disks", 74)]      // a slow learner kept its place from a node that returned
     [InlineData("slow-disks", 1661)]    // a client left the slow head of a chain for a dead node, again and again
     [InlineData("full-disks", 461567349)]   // a learner without space kept its place from a node that returned

@@ -46,7 +46,8 @@ internal sealed class RestoreRun(
         await SelectAsync(options).ConfigureAwait(false);
         await NoteOriginAsync(options, key).ConfigureAwait(false);
         var contracts = new RestoredContracts(metadata.Table, parts.WhyMisread);
-        await contracts.AddAsync(_manifest, _targets, isFirst: key == RestoreRecord.First).WaitAsync(stop).ConfigureAwait(false);
+        var saved = await contracts.CheckAsync(_manifest, _targets, isFirst: key == RestoreRecord.First)
+            .WaitAsync(stop).ConfigureAwait(false);
         var earlier = record;
         var needsKeys = options.Replace || _targets.Exists(target => !target.Exists);
         var beginsAgain = record.Phase is RestorePhase.Ending && needsKeys;     // the groups may have served since, or were deleted
@@ -55,6 +56,7 @@ internal sealed class RestoreRun(
         if (record.Phase is RestorePhase.Filling)
         {
             await PrepareAsync(options, earlier).ConfigureAwait(false);
+            await contracts.RecordAsync(saved).WaitAsync(stop).ConfigureAwait(false);
             record = record with { IsIrreversible = options.Replace || earlier is { Phase: RestorePhase.Filling, IsIrreversible: true } };
             await RecordAsync(record).ConfigureAwait(false);
             await BeginAsync(record).ConfigureAwait(false);

@@ -8,9 +8,10 @@ namespace Actors.Clustering;
 /// <param name="whyMisread">See <see cref="NodeParts.WhyMisread"/>.</param>
 internal sealed class RestoredContracts(RootTable table, Func<IReadOnlyList<KeptContract>, string?> whyMisread)
 {
+    /// <summary>Returns the contracts for <see cref="RecordAsync"/>. A restore that is refused later must leave none behind.</summary>
     /// <param name="isFirst">True for <c>actors.restore-from</c>. The processes of a new cluster wait for these contracts.</param>
     /// <exception cref="OperationFailedException">This node's program would misread the backup.</exception>
-    public async Task AddAsync(Manifest manifest, IReadOnlyList<RestoreTarget> targets, bool isFirst)
+    public async Task<HashSet<KeptContract>> CheckAsync(Manifest manifest, IReadOnlyList<RestoreTarget> targets, bool isFirst)
     {
         var saved = manifest.Contracts ?? [];
         var contracts = targets.SelectMany(target => saved.Select(each => Restored(each, target))).OfType<KeptContract>().ToHashSet();
@@ -21,7 +22,16 @@ internal sealed class RestoredContracts(RootTable table, Func<IReadOnlyList<Kept
         var read = contracts.Concat(saved.Where(each => targets.Any(target => target.IsCopy && each.Group == target.Part.Name)));
         if (whyMisread([.. read]) is { } reason)
             throw GroupOperator.Refused($"this program would misread backup {manifest.Id}: {reason}");
-        await RecordAsync(contracts).ConfigureAwait(false);
+        return contracts;
+    }
+
+    public async Task RecordAsync(HashSet<KeptContract> contracts, params RootRow[] last)
+    {
+        if (contracts.Count > 0 || last.Length > 0)
+            await table.ChangeAsync(Missing).ConfigureAwait(false);
+
+        IEnumerable<RootRow> Missing(RootCopy copy) =>
+            ContractRows.MissingIn(copy, contracts) is [_, ..] rows ? rows : last.Where(row => !copy.Has(row));
     }
 
     /// <summary>Null for a contract of other data.</summary>
@@ -30,14 +40,5 @@ internal sealed class RestoredContracts(RootTable table, Func<IReadOnlyList<Kept
         if (saved.Group is null)
             return target.Part.StateMachine == MachineNames.Journal ? saved : null;
         return saved.Group == target.Part.Name ? saved with { Name = target.Name + saved.Name[saved.Group.Length..] } : null;
-    }
-
-    private async Task RecordAsync(HashSet<KeptContract> contracts, params RootRow[] last)
-    {
-        if (contracts.Count > 0 || last.Length > 0)
-            await table.ChangeAsync(Missing).ConfigureAwait(false);
-
-        IEnumerable<RootRow> Missing(RootCopy copy) =>
-            ContractRows.MissingIn(copy, contracts) is [_, ..] rows ? rows : last.Where(row => !copy.Has(row));
     }
 }

@@ -284,6 +284,24 @@ public sealed class ContractClusterTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restore_that_is_refused_for_existing_data_leaves_no_contract_behind()
+    {
+        var extended = Release("public record Sale", "[Name(\"extra\")] public record Extra(int Number); public record Sale");
+        var first = await Cluster.StartNodeAsync(Declare(extended));
+        await UseAsync(first, extended, times: 1);
+        await first.System.GetClusterAdmin().BackupAsync(Backups, new BackupOptions());
+        await Cluster.StopAsync(first);
+        var plain = Release("HighestLevel => 1", "HighestLevel => 2");
+        var other = await Cluster.StartEmptyNodeAsync(Declare(plain));
+        await UseAsync(other, plain, times: 1);
+        var options = new RestoreOptions { Selection = new(BackupScope.Journal, "persistence"), Cluster = "diary" };
+
+        await Assert.ThrowsAsync<OperationFailedException>(() => other.System.GetClusterAdmin().RestoreAsync(Backups, options));
+
+        Assert.DoesNotContain(KeptAt(other), kept => kept.Name is "extra");
+    }
+
+    [Fact]
     public async Task More_contracts_than_fit_a_command_reach_a_late_node_and_a_thin_client()
     {
         var members = string.Join(", ", Enumerable.Range(0, 12).Select(number => $"int Member{number}"));

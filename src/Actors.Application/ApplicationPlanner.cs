@@ -14,6 +14,7 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Actors;
 
@@ -26,6 +27,8 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
     private NodePlan _plan = NodePlan.Of(akka);
 
     private bool IsTest => _plan.Kind is NodeKind.Test;
+
+    private ILogger Log => services.GetRequiredService<ILoggerFactory>().CreateLogger("Actors");
 
     private bool HasCluster => _choice.HasCluster || _plan.JoinsByAddress || _plan.Has<DevelopmentFeature>();
 
@@ -86,7 +89,7 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
     {
         var isClient = _plan.Kind is NodeKind.Client;
         if (declared.IsThinClient || (isClient && declared.Topics.Count > 0))
-            Add(() => new GatewayClientFeature(declared.IsThinClient, declared.Topics.Keys));
+            Add(() => new GatewayClientFeature(declared.IsThinClient, declared.Topics.Keys, Log));
         else if (!isClient && !IsTest && declared.Entities.Count + declared.Topics.Count > 0)
             Add(() => new GatewayFeature(declared));
         foreach (var topic in declared.Topics.Values)

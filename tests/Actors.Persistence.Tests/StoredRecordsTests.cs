@@ -163,7 +163,7 @@ public sealed class StoredRecordsTests
     private static async Task<IEnumerable<string>> EntitiesAsync()
     {
         var group = new AppliedGroup(new JournalMachine()) { HasWallTime = true };
-        group.RaiseLevel(JournalMachine.EighthLevel, GroupLevel.IsolatedFields);      // the ids in the rows depend on all entries
+        group.RaiseLevel(JournalMachine.EighthLevel, Replication.GroupLevel.IsolatedFields);     // the rows' ids depend on all entries
         var journal = new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(1));
         foreach (var request in (RequestId[])[new(Time: 1, 2), RequestId.OfToken("one"u8)])
             await journal.Entities.CommitAsync("a", await EntityRowTests.FullCommitAsync(journal, request));

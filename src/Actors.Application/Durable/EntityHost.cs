@@ -54,7 +54,9 @@ internal sealed class EntityHost : IExtension
         Messages = new MessageCodec(system);
         Stored = new PayloadCodec(system, new PluginSettings(config).SerializerOf(plugin, config.GetConfig(plugin)));
         _events = new EventDecoder(system, plugin);
-        Recoveries = new Recoveries(system.Settings.Config.GetInt("akka.persistence.max-concurrent-recoveries"), system.Scheduler);
+        var passivator = Passivator.Of(system);
+        var atOnce = system.Settings.Config.GetInt("akka.persistence.max-concurrent-recoveries");
+        Recoveries = new Recoveries(atOnce, system.Scheduler, () => passivator.IsBehind);
         NodeCredit.Of(system).HasRecoveryBacklog = () => Recoveries.HasBacklog;
         ChecksStates = new MessageCheck(system).IsOnSingleNode || !NodePlatform.Of(system).HasSockets;
         Log = Logging.GetLogger(system, typeof(EntityRef));

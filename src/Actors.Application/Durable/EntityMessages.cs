@@ -134,6 +134,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         StoredBy = 7,
         IsTransient = 8,
         CanonicalFingerprint = 9,
+        HasAsked = 10,
     }
 
     public AnswerKind Kind { get; set; }
@@ -159,6 +160,9 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
     /// <summary>True when a <see cref="AnswerKind.Broken"/> entity may start at the next request.</summary>
     public bool IsTransient { get; set; }
 
+    /// <summary>True when a handler has asked an entity before it <see cref="AnswerKind.Threw"/>. That ask may have counted.</summary>
+    public bool HasAsked { get; set; }
+
     public bool IsDecision => Kind is AnswerKind.Replied or AnswerKind.Refused or AnswerKind.Threw;
 
     public static EntityAnswer Of(AnswerKind kind, string reason = "") => new() { Kind = kind, Reason = reason };
@@ -180,6 +184,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
                 case Field.Fingerprint: answer.Fingerprint = field.Int64(); break;
                 case Field.StoredBy: answer.StoredBy = RequestId.Decode(field.Bytes()); break;
                 case Field.CanonicalFingerprint: answer.CanonicalFingerprint = field.Int64(); break;
+                case Field.HasAsked: answer.HasAsked = field.Bool(); break;
                 case Field.IsTransient: answer.IsTransient = field.Bool(); break;
             }
         }
@@ -199,6 +204,8 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         fields.Int64((int)Field.Fingerprint, Fingerprint);
         if (StoredBy is { } storedBy)
             fields.Bytes((int)Field.StoredBy, storedBy.Encode());
+        if (HasAsked)
+            fields.Bool((int)Field.HasAsked, HasAsked);
         if (IsTransient)
             fields.Bool((int)Field.IsTransient, IsTransient);
         if (CanonicalFingerprint is { } canonical)
@@ -216,7 +223,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         {
             AnswerKind.Refused => new OperationFailedException(Outcome.Failed, Reason),
             AnswerKind.NotStored => new OperationFailedException(Outcome, text),
-            AnswerKind.Threw or AnswerKind.Broken => new EntityFailedException(text, IsTransient) { HasChangedNothing = true },
+            AnswerKind.Threw or AnswerKind.Broken => new EntityFailedException(text, IsTransient) { HasChangedNothing = !HasAsked },
             _ => new EntityFailedException(text, isTransient: true),
         };
     }

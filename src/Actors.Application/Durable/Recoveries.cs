@@ -7,8 +7,9 @@ using Akka.Actor;
 namespace Actors.Durable;
 
 /// <summary>Lets a number of entities recover at a time, and bounds the asks that wait for that.</summary>
+/// <param name="isMemoryShort">Each recovery then leaves the <see cref="Passivator"/> time for a step.</param>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "It has no wait handle.")]
-internal sealed class Recoveries(int atOnce, IScheduler scheduler)
+internal sealed class Recoveries(int atOnce, IScheduler scheduler, Func<bool> isMemoryShort)
 {
     /// <summary>About what a new entity takes with its request.</summary>
     private const int BytesOfEntity = 8 << 10;
@@ -28,6 +29,8 @@ internal sealed class Recoveries(int atOnce, IScheduler scheduler)
         Interlocked.Increment(ref _waiting);
         await _places.WaitAsync().ConfigureAwait(false);
         Interlocked.Decrement(ref _waiting);
+        if (isMemoryShort())
+            await Task.Delay(Passivator.Step).ConfigureAwait(false);
         if (caller is null || TryTake(caller))
             return true;
         Leave();

@@ -108,6 +108,7 @@ internal sealed class RequestRunner(StoredEntity entity)
         var start = Stopwatch.GetTimestamp();
         var origin = new CallOrigin(entity.Name, call?.Id ?? RequestId.New(), (IReadOnlyList<string>?)call?.Callers ?? []);
         var decision = await entity.DecideAsync(request, origin, DateTimeOffset.UtcNow, meter.Span, hasCaller: true).ConfigureAwait(false);
+        decision.Answer.HasAsked = origin.HasAsked && decision.Answer.Kind is AnswerKind.Threw;
         var isSlow = Stopwatch.GetElapsedTime(start) > SlowHandler;
         var needsReceipt = call is not null && (call.NeedsReceipt || origin.HasAsked || isSlow);
         if (!decision.Changes.HasChanges && !needsReceipt)

@@ -108,10 +108,20 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
         while (left.TryDequeue(out var envelope))
             dropped.Add(WithAskSender(envelope, reachesActor: false));
 
+        WarnOfLostTells(dropped);
         Actor = null;
         type.Passivator?.Remove(this);
         Failures.OfStop([.. dropped.Select(envelope => envelope.Sender).OfType<AskSender>()]);
         dropped.ForEach(envelope => deadletters.Enqueue(owner, envelope));
+    }
+
+    // An actor that stops itself leaves dead letters, as anywhere in Akka.
+    private void WarnOfLostTells(List<Envelope> dropped)
+    {
+        var wasToldToStop = IsStopping || dropped.Exists(envelope => envelope.Message is StopEntity);
+        var tells = dropped.Count(each => each is { Sender: not AskSender, Message: not (IDeadLetterSuppression or IAutoReceivedMessage) });
+        if (wasToldToStop && tells > 0)
+            type.Log.Warning("{0} is stopped before it has handled {1} messages, which are lost: use Ask or Send", Entity, tells);
     }
 
     private static void NoteRouted(Envelope envelope) => (envelope.Sender as IOpenCall)?.Ticket?.OnAnswer(replyBytes: null);

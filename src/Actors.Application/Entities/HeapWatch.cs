@@ -23,9 +23,13 @@ internal sealed class HeapWatch(ILoggingAdapter log)
     {
         if (LiveBytesAfterNewCollection() is { } live)
             _capacity = CapacityAt(entities, live, MaxLiveBytes);
-        var fitsWithGarbage = GC.GetTotalMemory(forceFullCollection: false) <= MaxLiveBytes;
-        if (fitsWithGarbage)
+
+        // Large entities may fill the heap before the next full collection. A capacity that is too low only lasts until then.
+        var withGarbage = GC.GetTotalMemory(forceFullCollection: false);
+        if (withGarbage <= MaxLiveBytes)
             _capacity = Math.Max(_capacity, entities);
+        else if (_capacity == int.MaxValue)
+            _capacity = entities;
         if (entities <= _capacity || _hasLogged)
             return _capacity;
         _hasLogged = true;

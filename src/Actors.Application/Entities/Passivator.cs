@@ -31,24 +31,30 @@ internal sealed class Passivator(TimeProvider time, Func<TimeSpan> clock, Func<i
 
     public static readonly TimeSpan Step = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>An entity that was used more lately keeps its memory. The timer rests for as long.</summary>
+    /// <summary>An entity that was used more lately keeps its memory, unless that is very short. The timer rests for as long.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(1);
 
     /// <summary>With the number of each start, which orders equal times.</summary>
     private readonly ConcurrentDictionary<IPassivatable, long> _running = [];
     private readonly Lock _lock = new();
+    private readonly Lock _reviewing = new();
     private readonly Queue<Candidate> _candidates = [];
     private ITimer? _timer;
     private int _count;
+    private int _capacity = int.MaxValue;
     private long _starts;
     private long _startsSeen;
     private bool _isTimerSet;
+    private bool _isResting;
     private TimeSpan _searchedAt;
 
     /// <summary>A quarter of the shortest idle time.</summary>
     private TimeSpan _searchInterval = TimeSpan.MaxValue;
 
     public int Count => Volatile.Read(ref _count);
+
+    /// <summary>True when entities start more quickly than others give way.</summary>
+    public bool IsBehind => Count > 1.25 * Volatile.Read(ref _capacity);
 
     public static Passivator Of(ActorSystem system) => system.WithExtension<Passivator, Id>();
 
@@ -60,7 +66,7 @@ internal sealed class Passivator(TimeProvider time, Func<TimeSpan> clock, Func<i
         {
             if (entity.IdleTime / 4 is { } interval && interval < _searchInterval)
                 _searchInterval = interval;
-            if (!_isTimerSet)
+            if (!_isTimerSet || _isResting)
                 SetTimer(Step);
         }
     }
@@ -74,6 +80,7 @@ internal sealed class Passivator(TimeProvider time, Func<TimeSpan> clock, Func<i
     private void SetTimer(TimeSpan due)
     {
         _isTimerSet = true;
+        _isResting = due > Step;
         if (_timer is null)
         {
             using (ExecutionContext.SuppressFlow())
@@ -83,18 +90,35 @@ internal sealed class Passivator(TimeProvider time, Func<TimeSpan> clock, Func<i
         _timer.Change(due, Timeout.InfiniteTimeSpan);
     }
 
-    // Only the timer runs it, and never twice at once.
+    // Large entities can fill the heap within a second, so the timer does not rest while some start.
     private void Review()
     {
-        var now = clock();
-        var excess = Count - capacity(Count);
-        var isSearchDue = now - _searchedAt >= _searchInterval || (excess > 0 && now - _searchedAt >= Rest);
-        if (_candidates.Count == 0 && isSearchDue)
-            Search(now, isShort: excess > 0);
+        lock (_reviewing)
+        {
+            var starts = Interlocked.Read(ref _starts) - _startsSeen;
+            _startsSeen += starts;
+            var excess = PassivateSome(allowed: PerStep + Math.Min(starts, 10 * PerStep));
+            lock (_lock)
+            {
+                _isTimerSet = false;
+                var isBusy = _candidates.Count > 0 || excess > 0 || Interlocked.Read(ref _starts) > _startsSeen - starts;
+                if (isBusy || Count > 0)
+                    SetTimer(isBusy ? Step : TimeSpan.FromTicks(Math.Min(Rest.Ticks, _searchInterval.Ticks)));
+            }
+        }
+    }
 
-        var starts = Interlocked.Read(ref _starts);
-        var allowed = PerStep + Math.Min(starts - _startsSeen, 10 * PerStep);
-        _startsSeen = starts;
+    /// <summary>Returns how many entities still do not fit.</summary>
+    private int PassivateSome(long allowed)
+    {
+        var now = clock();
+        Volatile.Write(ref _capacity, capacity(Count));
+        var excess = Count - _capacity;
+        var leastIdle = IsBehind ? Step : Rest;
+        var isSearchDue = now - _searchedAt >= _searchInterval || (excess > 0 && now - _searchedAt >= leastIdle);
+        if (_candidates.Count == 0 && isSearchDue)
+            Search(now, excess > 0 ? leastIdle : TimeSpan.MaxValue);
+
         while (allowed > 0 && _candidates.TryDequeue(out var next))
         {
             var isWanted = next.IsExpired || (excess > 0 && next.Entity.CanGiveWay);
@@ -106,16 +130,11 @@ internal sealed class Passivator(TimeProvider time, Func<TimeSpan> clock, Func<i
             excess--;
         }
 
-        lock (_lock)
-        {
-            _isTimerSet = false;
-            var isBusy = _candidates.Count > 0 || excess > 0;
-            if (isBusy || Count > 0)
-                SetTimer(isBusy ? Step : TimeSpan.FromTicks(Math.Min(Rest.Ticks, _searchInterval.Ticks)));
-        }
+        return excess;
     }
 
-    private void Search(TimeSpan now, bool isShort)
+    /// <param name="leastIdle">The time after which an entity may give way.</param>
+    private void Search(TimeSpan now, TimeSpan leastIdle)
     {
         _searchedAt = now;
         List<Candidate> found = [];
@@ -123,7 +142,7 @@ internal sealed class Passivator(TimeProvider time, Func<TimeSpan> clock, Func<i
         {
             var lastUse = entity.LastUse;
             var isExpired = now - lastUse > entity.IdleTime;
-            if (isExpired || (isShort && now - lastUse >= Rest))
+            if (isExpired || now - lastUse >= leastIdle)
                 found.Add(new Candidate(entity, lastUse, start, isExpired));
         }
 

@@ -26,6 +26,7 @@ internal sealed class Backlog(long maxBytes)
 
     private int _count;
     private long _bytes;
+    private TimeSpan _busySince;
     private TimeSpan _periodStart;
     private int _served;
     private double _lastPace = double.PositiveInfinity;
@@ -38,20 +39,25 @@ internal sealed class Backlog(long maxBytes)
     public static long DefaultMaxBytes { get; } = Math.Clamp(MemoryBudget.Available / 32, 16 << 20, 512 << 20);
 
     /// <summary>Calls a second. One pause, as in a failover, slows only one period.</summary>
-    private double Pace => Math.Max(_lastPace, _paceBefore);
+    private double Pace => Math.Max(_served, Math.Max(_lastPace, _paceBefore));
 
     public bool TryAdd(ICaller call, int bytes, TimeSpan now)
     {
         if (now >= _overloadEnd)
             _hopelessTimeout = TimeSpan.Zero;
         if (_count == 0)
+        {
+            _busySince = now;
             BeginPeriod(now, keepsPace: now < _overloadEnd);
+        }
 
+        // A process that has just started is slow for some seconds.
         var seconds = _count / Pace;
-        var isHopeless = _count >= ManyCalls && seconds > call.Timeout.TotalSeconds;
+        var hasStood = _count >= ManyCalls && now - _busySince >= call.Timeout / 2;
+        var isHopeless = hasStood && seconds > call.Timeout.TotalSeconds;
         if (isHopeless && call.Timeout > _hopelessTimeout)
             _hopelessTimeout = call.Timeout;
-        if (call.Timeout <= _hopelessTimeout && seconds > ShortWait * call.Timeout.TotalSeconds)
+        if (IsOverloadedFor(call) && seconds > ShortWait * call.Timeout.TotalSeconds)
         {
             _overloadEnd = now + Calm;
             return false;
@@ -66,7 +72,7 @@ internal sealed class Backlog(long maxBytes)
 
     /// <summary>True for a call that has waited too long for an overloaded queue, usually since before the overload was known.</summary>
     public bool IsStale(ICaller call, TimeSpan now) =>
-        now < _overloadEnd && call.Timeout <= _hopelessTimeout && call.Left < (1 - (2 * ShortWait)) * call.Timeout;
+        now < _overloadEnd && IsOverloadedFor(call) && call.Left < (1 - (2 * ShortWait)) * call.Timeout;
 
     /// <summary>Removes a call whose turn has come. False when it must be refused.</summary>
     public bool TryTake(ICaller call, int bytes, TimeSpan now)
@@ -96,6 +102,9 @@ internal sealed class Backlog(long maxBytes)
         _lastPace = _served / (now - _periodStart).TotalSeconds;
         BeginPeriod(now, keepsPace: true);
     }
+
+    // A call from another process has only the rest of its timeout, so equal timeouts differ here.
+    private bool IsOverloadedFor(ICaller call) => call.Timeout / 3 <= _hopelessTimeout;
 
     private void BeginPeriod(TimeSpan now, bool keepsPace)
     {

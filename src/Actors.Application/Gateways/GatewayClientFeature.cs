@@ -1,18 +1,25 @@
+using System.Diagnostics;
 using Actors.Durable;
 using Actors.Hosting;
 using Actors.Hosting.Clients;
+using Akka;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Remote.Transport;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 
 namespace Actors.Gateways;
 
 /// <summary>Lets a client node use gateways: for its topics, and on a thin client for entities too.</summary>
-internal sealed class GatewayClientFeature(bool isThin, IEnumerable<string> topics) : NodeFeature
+/// <param name="log">The host's, because Akka's own drops what is written just before its end.</param>
+internal sealed class GatewayClientFeature(bool isThin, IEnumerable<string> topics, ILogger log) : NodeFeature
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Akka allows a phase of its shutdown 5 s.</summary>
+    private static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(4);
 
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Store, Listen), StartStep.In(NodeStage.Persistence, Start)];
 
@@ -31,7 +38,7 @@ internal sealed class GatewayClientFeature(bool isThin, IEnumerable<string> topi
         GatewayPort.Of(system).Open = connection => new GatewayLink(router, connection);
     }
 
-    private static void Start(ExtendedActorSystem system)
+    private void Start(ExtendedActorSystem system)
     {
         var router = GatewayRouter.Of(system);
         var client = ClientExtension.Of(system).Client;
@@ -41,6 +48,16 @@ internal sealed class GatewayClientFeature(bool isThin, IEnumerable<string> topi
             router.Sweep(SweepInterval);
             return Task.CompletedTask;
         });
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "tells", () => DrainAsync(router));
+    }
+
+    private async Task<Done> DrainAsync(GatewayRouter router)
+    {
+        for (var start = Stopwatch.GetTimestamp(); router.CountTells() > 0 && Stopwatch.GetElapsedTime(start) < DrainLimit;)
+            await Task.Delay(SweepInterval / 5).ConfigureAwait(false);
+        if (router.CountTells() is > 0 and var left)
+            log.LogWarning("this client stops, and {Count} of its Tells may be lost: use Ask", left);
+        return Done.Instance;
     }
 
     private HealthCheckResult Check(ActorSystem system) => GatewayRouter.Of(system).Inspect(pool =>

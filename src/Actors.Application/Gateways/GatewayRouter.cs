@@ -54,6 +54,13 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
             return _attempts.GetValueOrDefault(call) is { Link: null };
     }
 
+    /// <summary>The number of <c>Tell</c>s that no node has confirmed yet.</summary>
+    public int CountTells()
+    {
+        lock (_lock)
+            return _attempts.Values.Count(attempt => attempt.Frame.Kind is FrameKind.Tell);
+    }
+
     public void Forget(long call)
     {
         lock (_lock)

@@ -42,11 +42,10 @@ internal sealed class ClientExtension : IExtension, IHostedNode
         };
         var seeds = _setup.Seeds.Count > 0 ? $"actors.seeds = [{string.Join(", ", _setup.Seeds)}]" : "the members of the Akka cluster";
         var isCallsOnly = _setup.Tls is { IsCallsOnly: true };
-        var hint = isCallsOnly ? " (a certificate for calls only needs nodes of 0.5.0 or later)" : "";
         var joining = new ClientJoining(_setup.Cluster, peers, stop => SeedLookup.OfClientAsync(system, _setup.Seeds, stop))
         {
             Id = _setup.Id,
-            WhySilent = () => peers.Failure is { } failure ? failure + hint : $"none has answered yet among {seeds}",
+            WhySilent = () => peers.Failure is { } failure ? failure + Hint() : $"none has answered yet among {seeds}",
             WhyNoGroups = isCallsOnly ? "the certificate in actors.tls.folder is only for calls and topics: groups need all rights" : "",
         };
         Client = new ClientNode(parts, joining);
@@ -59,6 +58,10 @@ internal sealed class ClientExtension : IExtension, IHostedNode
             WatchCertificate(system, identity);
         NodeLifecycle.Of(system).OnStop(NodeStage.Replication, "replication-jobs", Client.StopAsync);
         system.WhenTerminated.ContinueWith(_ => Array.ForEach([Node.Jobs, connections], jobs => jobs.Stop()), TaskScheduler.Default);
+
+        string Hint() => isCallsOnly && Client?.View.Nodes is null or []
+            ? " (a certificate for calls only needs nodes of 0.5.0 or later)"
+            : "";
     }
 
     public ClientNode Client { get; }

@@ -72,11 +72,13 @@ public sealed class GracefulStopTests
     {
         var options = new ShardOptions { PassivateIdleEntityAfter = TimeSpan.FromMilliseconds(100) };
         await using var app = await EntityApp.StartAsync<Hoarder>(options, "akka.cluster.sharding.handoff-timeout = 200 ms");
+        app.Get<Entities<Hoarder>>()["bob"].Tell(new Knock());
 
         var failure = await Assert.ThrowsAsync<EntityFailedException>(() => app.Get<Entities<Hoarder>>()["ann"].Ask(new Knock()));
 
         Assert.Equal(("Hoarder 'ann' could not answer Knock: it has stopped", true), (failure.Message, failure.IsTransient));
         await app.LogsAsync("Hoarder 'ann' is stopped with unfinished commands");
+        await app.LogsAsync("Hoarder 'bob' is stopped before it has handled 1 messages, which are lost");
     }
 
     [Fact, Gate]

@@ -60,6 +60,20 @@ public sealed class PassivatorTests : IDisposable
         Assert.InRange(_passivator.Count, _capacity, 2 * _capacity);
     }
 
+    [Fact]
+    public void Entities_that_fill_the_memory_within_a_second_are_passivated_as_quickly()
+    {
+        Start(1, idleTime: null);
+        _time.Pass(5_000);
+        _capacity = 100;
+
+        for (var step = 0; step < 40; step++, _time.Pass(50))
+        {
+            Start(25, idleTime: null);
+            Assert.InRange(_passivator.Count, 1, 2 * _capacity);
+        }
+    }
+
     [Theory]
     [InlineData(49, int.MaxValue)]
     [InlineData(50, 2_000)]

@@ -44,9 +44,24 @@ public sealed class BacklogTests : IDisposable
     }
 
     [Fact]
+    public void A_slow_start_refuses_nothing()
+    {
+        Offer(400);
+        for (var slowCall = 0; slowCall < 40; slowCall++, _time.Pass(100))
+        {
+            Offer(1);
+            ServeOne();
+        }
+
+        Run(seconds: 5, offersPerStep: 1);
+
+        Assert.Equal(0, _refused);
+    }
+
+    [Fact]
     public void An_overload_keeps_the_rate_and_short_waits_and_ends_with_its_cause()
     {
-        Run(seconds: 4, offersPerStep: 10);
+        Run(seconds: 7, offersPerStep: 10);
         _waits.Clear();
         Run(seconds: 30, offersPerStep: 10);
 
@@ -62,7 +77,7 @@ public sealed class BacklogTests : IDisposable
     [Fact]
     public void An_overload_ends_when_the_queue_is_quick_again_although_calls_keep_coming()
     {
-        for (var slowCall = 0; slowCall < 5; slowCall++, _time.Pass(1_500))
+        for (var slowCall = 0; slowCall < 6; slowCall++, _time.Pass(1_500))
         {
             Offer(100);
             ServeOne();

@@ -34,7 +34,7 @@ public sealed class NodeOverloadTests : IDisposable
     [Fact]
     public async Task An_entity_does_not_recover_for_a_caller_that_has_gone()
     {
-        var recoveries = new Recoveries(atOnce: 1, _system.Scheduler);
+        var recoveries = new Recoveries(atOnce: 1, _system.Scheduler, isMemoryShort: () => false);
         Assert.True(await recoveries.TryEnterAsync(caller: null));
         var impatient = recoveries.TryEnterAsync(new ModelCall(_time, 1, seconds: 1));
         var patient = recoveries.TryEnterAsync(new ModelCall(_time, 2));

@@ -11,6 +11,8 @@ using Akka.Hosting;
 
 namespace Actors.Persistence.Tests.Application.FrontEnds;
 
+[Name("absent")] internal interface IAbsent;
+
 /// <summary>Clients that send more than a node can take at once.</summary>
 [Gate]
 public sealed class BusyClientTests : FrontEndTest
@@ -47,6 +49,35 @@ public sealed class BusyClientTests : FrontEndTest
         await tally.Ask(new Where());
 
         Assert.Equal(Enumerable.Range(1, 400), Tally.Of(tally.Id));
+    }
+
+    [Fact]
+    public async Task A_client_that_stops_delivers_its_tells_or_logs_their_number()
+    {
+        await Cluster.StartNodeAsync(Declare);
+        var client = await Cluster.StartThinClientAsync();
+        var tally = client.Get<Entities<ITally>>()[Guid.NewGuid()];
+        await tally.Ask(new Where());
+        for (var number = 1; number <= 200; number++)
+            tally.Tell(new Counted(number, IsAsked: false, Padding));
+        client.Get<Entities<IAbsent>>()["a"].Tell(new Where());
+
+        await client.Web.StopAsync();
+
+        // The Tell to the absent entity always counts. On a slow machine, others may too.
+        await client.LogsAsync("of its Tells may be lost");
+        Assert.True(Tally.Of(tally.Id).Count == 200 || !client.Log.Any(line => line.Text.Contains("and 1 of its Tells")));
+    }
+
+    [Fact]
+    public async Task A_handler_that_throws_after_an_ask_is_not_reported_as_not_applied()
+    {
+        var book = (await Cluster.StartNodeAsync(Declare)).Get<Entities<IBook>>()["ann"];
+
+        var alone = await Assert.ThrowsAsync<EntityFailedException>(() => book.Ask(new Script("throw")));
+        var afterAsk = await Assert.ThrowsAsync<EntityFailedException>(() => book.Ask(new Script("ask bob record a; throw")));
+
+        Assert.Equal((true, false), (alone.NotApplied, afterAsk.NotApplied));
     }
 
     [Fact]

@@ -71,6 +71,8 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
             Add(() => new HttpApiFeature(port: null, host: null, new ReplicationApiOptions()));
         if (declared.BufferedTransport && _plan.Platform.HasSockets)
             Add(() => new AkkaSettings(builder => builder.WithBufferedTransport()));
+        if (declared.IsNewApplication && _plan is { Kind: NodeKind.Node, Platform.HasSockets: true })
+            Add(() => new HeapLimit());
         if (declared.IsNewApplication && HasCluster)
             Add(() => new AkkaSettings(builder => builder.WithAkkaClusterReadinessCheck()));
     }

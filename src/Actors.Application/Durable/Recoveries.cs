@@ -11,8 +11,8 @@ namespace Actors.Durable;
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "It has no wait handle.")]
 internal sealed class Recoveries(int atOnce, IScheduler scheduler, Func<bool> isMemoryShort)
 {
-    /// <summary>About what a new entity takes with its request.</summary>
-    private const int BytesOfEntity = 8 << 10;
+    /// <summary>About what a new entity takes.</summary>
+    private const int BytesOfEntity = (8 << 10) - Backlog.Overhead;
 
     private readonly SemaphoreSlim _places = new(atOnce);
     private readonly Backlog _asks = new(MemoryBudget.Available / 8);

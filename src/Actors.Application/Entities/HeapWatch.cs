@@ -13,6 +13,7 @@ internal sealed class HeapWatch(ILoggingAdapter log)
     private int _collections = GC.CollectionCount(GC.MaxGeneration);
     private long _seenIndex;
     private int _capacity = int.MaxValue;
+    private int _measuredEntities;
     private bool _hasLogged;
 
     /// <summary>While the heap is small, most of it may belong to other things, so it tells nothing about entities.</summary>
@@ -22,19 +23,27 @@ internal sealed class HeapWatch(ILoggingAdapter log)
     public int CapacityFor(int entities)
     {
         if (LiveBytesAfterNewCollection() is { } live)
+        {
             _capacity = CapacityAt(entities, live, MaxLiveBytes);
+            _measuredEntities = entities;
+            LogIfShort(entities);
+        }
 
         // Large entities may fill the heap before the next full collection. A capacity that is too low only lasts until then.
         var withGarbage = GC.GetTotalMemory(forceFullCollection: false);
         if (withGarbage <= MaxLiveBytes)
             _capacity = Math.Max(_capacity, entities);
-        else if (_capacity == int.MaxValue)
-            _capacity = entities;
+        else if (entities > 2L * _measuredEntities)
+            _capacity = Math.Min(_capacity, entities);
+        return _capacity;
+    }
+
+    private void LogIfShort(int entities)
+    {
         if (entities <= _capacity || _hasLogged)
-            return _capacity;
+            return;
         _hasLogged = true;
         log.Info("memory is short at {0} entities, so idle ones are passivated early: more memory would save their recoveries", entities);
-        return _capacity;
     }
 
     // A background collection is counted at its start, and reported at its end.

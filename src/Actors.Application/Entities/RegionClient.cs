@@ -115,7 +115,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
             if (timeout != Timeout.InfiniteTimeSpan)
                 ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
             var unrouted = _direct is { Peers: not null } && !IsInEntity ? _direct.Unrouted : null;
-            if (unrouted is { IsFull: true })
+            if (unrouted?.IsFull() is true)
                 return Task.FromException<TReply>(Overload());
             var isOrdinary = _durable is null && Gateway is null;       // a gateway says which kind it has
             var call = isOrdinary ? OrdinaryCall<TReply>(id, request, mode) : DurableCall<TReply>(id, request, mode);

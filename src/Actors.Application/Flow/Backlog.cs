@@ -5,13 +5,13 @@ namespace Actors.Flow;
 
 /// <summary>Decides whether a call may wait in a queue. One thread uses it at a time.</summary>
 /// <remarks>
-/// A burst may take the whole timeout of its calls. Only a queue whose pace shows that a new call would time out is overloaded. It is then
-/// kept short, so that the admitted calls are answered in time, and the others hear at once.
+/// A burst may take the whole timeout of its calls. A queue is overloaded when it has stood for long, and is full or too slow for a new
+/// call. It is then kept short, so that the admitted calls are answered in time, and the others hear at once.
 /// </remarks>
 internal sealed class Backlog(long maxBytes)
 {
-    /// <summary>What each call counts beside its message.</summary>
-    public const int Overhead = 512;
+    /// <summary>What a waiting call takes beside its message: its task, its envelopes and its entries in tables.</summary>
+    public const int Overhead = 1_536;
 
     /// <summary>An overloaded queue admits what it serves in this part of a call's timeout.</summary>
     private const double ShortWait = 0.05;
@@ -54,7 +54,8 @@ internal sealed class Backlog(long maxBytes)
         // A process that has just started is slow for some seconds.
         var seconds = _count / Pace;
         var hasStood = _count >= ManyCalls && now - _busySince >= call.Timeout / 2;
-        var isHopeless = hasStood && seconds > call.Timeout.TotalSeconds;
+        var isFull = _bytes + bytes + Overhead > maxBytes;
+        var isHopeless = hasStood && (isFull || seconds > call.Timeout.TotalSeconds);
         if (isHopeless && call.Timeout > _hopelessTimeout)
             _hopelessTimeout = call.Timeout;
         if (IsOverloadedFor(call) && seconds > ShortWait * call.Timeout.TotalSeconds)
@@ -63,7 +64,7 @@ internal sealed class Backlog(long maxBytes)
             return false;
         }
 
-        if (_bytes + bytes + Overhead > maxBytes)
+        if (isFull)
             return false;
         _count++;
         _bytes += bytes + Overhead;

@@ -28,6 +28,9 @@ internal sealed class FlowControl(Lock guard, IFlowOutput output, ReplySizes rep
     /// <summary>For the requests of all open calls, long polls too.</summary>
     public const int MaxOpenBytes = 12 << 20;
 
+    /// <summary>What an open call counts beside its request. It lets one entity have 10,000 long polls.</summary>
+    public const int OpenOverhead = 512;
+
     /// <summary>One entity may have so many times the open bytes that are still free. So slow entities always leave room.</summary>
     private const int ShareOfLane = 3;
 
@@ -119,7 +122,7 @@ internal sealed class FlowControl(Lock guard, IFlowOutput output, ReplySizes rep
             Pass(Now);
     }
 
-    private static int CostOf(Ticket ticket) => ticket.RequestBytes + Backlog.Overhead;
+    private static int CostOf(Ticket ticket) => ticket.RequestBytes + OpenOverhead;
 
     private bool HasRoom(Lane lane) => lane.OpenBytes < ShareOfLane * (MaxOpenBytes - _openBytes);
 

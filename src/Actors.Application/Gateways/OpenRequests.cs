@@ -30,7 +30,7 @@ internal sealed class OpenRequests
         {
             if (_bytes > MaxBytes)
                 return null;
-            var request = new Request(frame.Call, frame.Kind, bytes + Backlog.Overhead, new CancellationTokenSource());
+            var request = new Request(frame.Call, frame.Kind, bytes + FlowControl.OpenOverhead, new CancellationTokenSource());
             _open.TryAdd(frame.Call, []);
             _open[frame.Call].Add(request);
             _bytes += request.Bytes;

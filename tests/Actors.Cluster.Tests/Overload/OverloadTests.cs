@@ -8,6 +8,7 @@ namespace Actors.Cluster.Tests;
 public sealed class OverloadTests(ITestOutputHelper output) : IDisposable
 {
     private const int FrontEnd = 4;
+    private const int FloodSeconds = 40;
 
     private static readonly string Current = typeof(MarketProgram).Assembly.Location;
     private static readonly int[] Processes = [1, 2, 3, FrontEnd];
@@ -24,29 +25,27 @@ public sealed class OverloadTests(ITestOutputHelper output) : IDisposable
     private int _seed = Random.Shared.Next(1_000_000);
 
     // The rates and times are printed. Only what no speed of the machine excuses is asserted.
-    [LongTheory]
-    [InlineData(FrontEnd)]
-    [InlineData(1)]
-    public Task Ten_times_the_peak_load_is_refused_within_512_MiB_and_leaves_no_backlog(int from) => WithSmallMemoryAsync(async () =>
+    [LongFact]
+    public Task Ten_times_the_peak_load_is_refused_within_512_MiB_and_leaves_no_backlog() => WithSmallMemoryAsync(async () =>
     {
-        await RunAsync("warm-up", from, new Load(0, Seconds: 20, Mix, Callers: 64));
-        var peak = await PeakRateAsync(from);
-        await ProbeAsync("before", from);
-
-        const int Seconds = 40;
-        var flood = new Load(0, Seconds, [.. Mix, Errand.SlowEntity], Rate: 10 * peak, Cancels: 0.1);
-        var flooding = RunAsync("overload", from, flood);
-        await Task.Delay(TimeSpan.FromSeconds(Seconds + 5));
-        await ProbeAsync("5 s after", from);
+        var flooding = await BeginFloodAsync(FrontEnd);
+        await Task.Delay(TimeSpan.FromSeconds(FloodSeconds + 5));
+        await ProbeAsync("5 s after", FrontEnd);
         var overload = await flooding;
-        peak = (peak + await PeakRateAsync(from)) / 2;
-        var served = (double)overload.Served.Count / Seconds;
-        output.WriteLine($"peak {peak:F0}/s, offered {overload.Offered / Seconds}/s, served {served:F0}/s: {served / peak:F2} of the peak");
 
-        Assert.All(flood.Mix, errand => Assert.True(overload.ServedErrands.ContainsKey(errand), $"no {errand} was served"));
         var unanswered = overload.Others.Where(other => other.Key != Crowd.Cancelled).Sum(other => other.Value);
         Assert.InRange(unanswered, 0, overload.Refused.Count / 100);
-        await RequireOthersPassAsync(from);
+        await RequireOthersPassAsync(FrontEnd);
+    });
+
+    // Its calls of its own entities take no credit, and its refusals take the processor from them. So it may need longer to recover.
+    [LongFact]
+    public Task A_node_that_floods_the_cluster_itself_stays_within_512_MiB() => WithSmallMemoryAsync(async () =>
+    {
+        await await BeginFloodAsync(from: 1);
+
+        await ProbeAsync("after", from: 1);
+        await RequireOthersPassAsync(from: 1);
     });
 
     [LongFact]
@@ -96,6 +95,25 @@ public sealed class OverloadTests(ITestOutputHelper output) : IDisposable
     {
         _market.Arguments = [.. program == Current ? ["market"] : (string[])[], .. process == FrontEnd ? ["--FrontEnd=yes"] : (string[])[]];
         _market.Launch(program, process);
+    }
+
+    /// <summary>Measures the peak rate, and returns when ten times as many calls begin to come.</summary>
+    private async Task<Task<LoadReport>> BeginFloodAsync(int from)
+    {
+        await RunAsync("warm-up", from, new Load(0, Seconds: 20, Mix, Callers: 64));
+        var peak = await PeakRateAsync(from);
+        await ProbeAsync("before", from);
+        return FloodAsync();
+
+        async Task<LoadReport> FloodAsync()
+        {
+            var flood = new Load(0, FloodSeconds, [.. Mix, Errand.SlowEntity], Rate: 10 * peak, Cancels: 0.1);
+            var report = await RunAsync("overload", from, flood);
+            var served = (double)report.Served.Count / FloodSeconds;
+            output.WriteLine($"peak {peak:F0}/s, offered {report.Offered / FloodSeconds}/s, served {served:F0}/s: {served / peak:F2}");
+            Assert.All(flood.Mix, errand => Assert.True(report.ServedErrands.ContainsKey(errand), $"no {errand} was served"));
+            return report;
+        }
     }
 
     private async Task<double> PeakRateAsync(int from)

@@ -7,9 +7,9 @@ namespace Actors.Persistence.Tests.Application.Flow;
 public sealed class BacklogTests : IDisposable
 {
     private readonly VirtualTimer _time = new();
-    private readonly Backlog _backlog = new(maxBytes: 16 << 20);
     private readonly Queue<ModelCall> _queue = [];
     private readonly List<TimeSpan> _waits = [];
+    private Backlog _backlog = new(maxBytes: 16 << 20);
     private int _refused;
 
     private TimeSpan Now => _time.GetElapsedTime(0);
@@ -101,6 +101,18 @@ public sealed class BacklogTests : IDisposable
         Offer(1);
         Run(seconds: 7, offersPerStep: 0);
         Assert.Equal((901, 0), (_waits.Count, _refused));
+    }
+
+    [Fact]
+    public void A_queue_that_stays_full_is_kept_short_although_its_calls_would_be_answered_in_time()
+    {
+        _backlog = new Backlog(maxBytes: 600 * (100 + Backlog.Overhead));
+        Run(seconds: 7, offersPerStep: 10);
+        _waits.Clear();
+
+        Run(seconds: 10, offersPerStep: 10);
+
+        Assert.InRange(_waits.Max().TotalSeconds, 0, 0.6);
     }
 
     [Fact]

@@ -45,18 +45,27 @@ public sealed class NodeOverloadTests : IDisposable
         Assert.Equal((false, true), (await impatient, await patient));
     }
 
+    [Theory]
+    [InlineData(384, 512, 48, 320)]
+    [InlineData(192, 256, 24, 160)]
+    [InlineData(768, 1_024, 96, null)]
+    [InlineData(450, 512, 56, null)]
+    [InlineData(16_000, 16_000, 512, null)]
+    public void Only_the_default_heap_of_a_small_container_makes_room_for_the_store(long heap, long container, long store, int? limit) =>
+        Assert.Equal((long?)limit << 20, HeapLimit.For(heap << 20, container << 20, store << 20));
+
     [Fact]
     public void An_unrouted_call_gives_its_bytes_back_once()
     {
-        var unrouted = new UnroutedCalls(maxBytes: 100_000);
+        var unrouted = new UnroutedCalls(maxBytes: 1_000_000_000);
         ModelCall[] calls = [new(_time, 1), new(_time, 2), new(_time, 3)];
-        Array.ForEach(calls, call => unrouted.Add(call, requestBytes: 60_000));
+        Array.ForEach(calls, call => unrouted.Add(call, requestBytes: 600_000_000));
 
         calls[0].Ticket!.OnAnswer(replyBytes: null);
         calls[0].Ticket!.End();
-        Assert.True(unrouted.IsFull);
+        Assert.True(unrouted.IsFull());
         calls[1].Ticket!.End();
-        Assert.False(unrouted.IsFull);
+        Assert.False(unrouted.IsFull());
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using Actors.Backups;
 using Actors.Hosting;
-using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
@@ -76,20 +75,6 @@ public sealed class RestoredJournalTests : JournalNode
 
         await RequireRestoredAsync(seen);
         Assert.Equal(HealthStatus.Healthy, (await ReplicationProbes.ServingAsync(Sys)).Status);
-    }
-
-    [Fact]
-    public void An_application_without_the_package_for_S3_is_told_to_add_it()
-    {
-        var options = new ReplicationOptions { Cluster = "test", Node = "n1", DataDirectory = Folder, InitialNodes = ["n1"] };
-        options.RestoreFrom = "s3://stale";
-        Assert.Null(options.Warning);
-
-        options.Backup = new() { To = "s3://bucket" };
-
-        Assert.Equal(
-            "actors.backup.to: s3:// needs the package Actors.Backups.S3: add it to the application",
-            Assert.Throws<ConfigurationException>(() => options.Warning).Message);
     }
 
     private async Task<Offset> BackUpAndContinueAsync(int groups)

@@ -18,6 +18,8 @@ internal sealed class UnsentReplies
 
     private long _bytes;
 
+    public static bool IsLarge(CallFrame reply) => reply.Payload.Length > SmallReply;
+
     /// <summary>Replaces the payload of a reply that does not fit. A call that may be repeated then asks again.</summary>
     public void Bound(CallFrame reply, CallPayloads payloads, bool isQueueFull)
     {
@@ -27,7 +29,7 @@ internal sealed class UnsentReplies
             return;
         }
 
-        if (Interlocked.Add(ref _bytes, reply.Payload.Length) > MaxBytes && reply.Payload.Length > SmallReply)
+        if (Interlocked.Add(ref _bytes, reply.Payload.Length) > MaxBytes && IsLarge(reply))
             payloads.WriteAnswer(reply, new Status.Failure(new EntityFailedException(Dropped, isTransient: true)));
     }
 }

@@ -87,8 +87,18 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
 
         answer.Credit = _credit.Current;
         _payloads.WriteAnswer(answer, reply);
-        _replies.Bound(answer, _payloads, isQueueFull: UnsentBytes > StreamAssociation.MaxWaitingBytes);
-        Write(answer);
+        if (!UnsentReplies.IsLarge(answer))
+        {
+            Write(answer);
+            return;
+        }
+
+        // Otherwise each thread could add one more, and the connection would be closed.
+        lock (_replies)
+        {
+            _replies.Bound(answer, _payloads, isQueueFull: UnsentBytes > StreamAssociation.MaxWaitingBytes);
+            Write(answer);
+        }
     }
 
     private async Task<object?> RunAsync(CallFrame request, CallFrame answer, CancellationToken stop)

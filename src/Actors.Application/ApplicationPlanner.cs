@@ -4,6 +4,7 @@ using Actors.Durable;
 using Actors.Gateways;
 using Actors.Hosting;
 using Actors.Hosting.Http;
+using Actors.Inspection;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
@@ -133,7 +134,11 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
         foreach (var entity in declared.Durable.Values)
             Add(() => new DurableFeature(entity));
         if (declared.Durable.Count > 0)
+        {
             Add(() => new InboxFeature());
+            Add(() => new EntityViewFeature(declared, services));
+        }
+
         Add(() => new BacklogHealth(declared.Durable.Values));
         foreach (var make in declared.Features)
             Add(() => make(services));

@@ -161,13 +161,15 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
 
     /// <summary>Reads a page of all events, or of those with a tag, after a place. Returns the last place of all events too, and the place after which the next page begins.</summary>
     public async Task<(IReadOnlyList<StoredEvent> Events, long Last, long Seen)> ReadAllAsync(
-        string tag, long after, long to, IdSlice slice = default)
+        string tag, long after, long to, IdSlice slice = default, bool withErasures = false)
     {
         var query = Begin(JournalRequest.ReadAll, tag);
         query.Int64(after);
         query.Int64(to);
-        if (!slice.IsAll)
+        if (!slice.IsAll || withErasures)
             query.Raw([(byte)slice.Index, (byte)slice.Count]);
+        if (withErasures)
+            query.Bool(true);
         var page = new ByteReader(await QueryAsync(query).ConfigureAwait(false));
         var (last, seen, events) = (page.Int64(), page.Int64(), new List<StoredEvent>());
         while (page.Remaining > 0)

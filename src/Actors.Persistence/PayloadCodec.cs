@@ -15,6 +15,15 @@ namespace Actors.Persistence;
 /// <param name="serializer">The name of the serializer for types without a binding; null for that of <c>System.Object</c>.</param>
 internal sealed class PayloadCodec(ExtendedActorSystem system, string? serializer)
 {
+    /// <summary>In place of a serializer's id: an <see cref="ErasureMark"/>.</summary>
+    public const int Erasure = int.MinValue + 1;
+
+    /// <summary>In place of a serializer's id: a payload with a <see cref="EntityStore.PayloadStamp"/>.</summary>
+    public const int Stamped = int.MinValue + 2;
+
+    /// <summary>An entity stores its caller's context after this, as a part of the writer. So earlier releases can read the event.</summary>
+    private const char BeforeContext = '\n';
+
     /// <summary>In place of a serializer's id, which old rows of a database lack. The manifest is then the name of a type.</summary>
     private const int ByType = int.MinValue;
 
@@ -24,6 +33,13 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
 
     /// <summary>The timestamp of an event, from the beginning of its bytes.</summary>
     public static long TimestampOf(ReadOnlyMemory<byte> content) => new ByteReader(content).Int64();
+
+    /// <param name="context">JSON; empty for none.</param>
+    public static string WriterWith(string writer, string context) => context.Length == 0 ? writer : $"{writer}{BeforeContext}{context}";
+
+    /// <summary>Undoes <see cref="WriterWith"/>.</summary>
+    public static (string Writer, string Context) SplitWriter(string stored) =>
+        stored.IndexOf(BeforeContext, StringComparison.Ordinal) is >= 0 and var end ? (stored[..end], stored[(end + 1)..]) : (stored, "");
 
     /// <summary>Reads the fields with which an event begins. The manifest is that of the event adapter.</summary>
     public static (long Timestamp, string Writer, string Manifest) ReadEventHeader(ref ByteReader reader)
@@ -67,6 +83,7 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
         var reader = new ByteReader(content);
         var (timestamp, writer, manifest) = ReadEventHeader(ref reader);
         var payload = Read(ref reader, StoredIn.Events);
+        writer = SplitWriter(writer).Writer;
         return new Persistent(payload, stored.Number, stored.Id, manifest, isDeleted: false, ActorRefs.NoSender, writer, timestamp);
     }
 

@@ -18,6 +18,8 @@ internal sealed class CallOrigin(string entity, RequestId request, IReadOnlyList
 
     public AskTokens Tokens => LazyInitializer.EnsureInitialized(ref _tokens, () => new AskTokens(entity, request));
 
+    public CallerContext Context { get; init; } = CallerContext.Empty;
+
     /// <summary>True when the handler has asked an entity, which may have changed by that.</summary>
     public bool HasAsked { get; private set; }
 

@@ -1,5 +1,6 @@
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
+using Actors.Persistence.Members;
 using Actors.Replication;
 
 namespace Actors.Durable;
@@ -21,7 +22,7 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
     private volatile byte[] _cursor = [];
 
     public static string RoleOf(DueKind kind, string name) =>
-        $"actors-{(kind is DueKind.Inbox ? "entity" : "effects")}-{Uri.EscapeDataString(name)}";
+        (kind is DueKind.Inbox ? ErasureRoles.EntityPrefix : "actors-effects-") + Uri.EscapeDataString(name);
 
     /// <summary>Runs a feed for each group, while this is the oldest member with the role.</summary>
     public static void Start(EntityHost host, DueKind kind, string name, DueWork work)

@@ -45,7 +45,7 @@ internal sealed class EntityEffects(Type handler, HostedClass entity, EffectSett
             return null;
         var node = IHostedNode.Of(system).Node;
         var failures = new ExceptionLog(NodePlatform.Of(system).Clock, Logging.GetLogger(system, Handler));
-        var parts = new EffectParts(entity.Name, Settings, handle)
+        var parts = new EffectParts(entity.Name, Settings, (offer, stop) => HandleStampedAsync(handle, offer, stop))
         {
             Node = node.Id,
             Time = node.Time,
@@ -55,6 +55,15 @@ internal sealed class EntityEffects(Type handler, HostedClass entity, EffectSett
         var worker = new EffectWorker(parts, node.Jobs.Part(), Random.Shared);
         DueFeed.Start(host, DueKind.Effect, entity.Name, (journal, id, stop) => OfferAsync(worker, journal, id, stop));
         return worker;
+    }
+
+    private static async Task<byte[]> HandleStampedAsync(
+        Func<EffectOffer, CancellationToken, Task<byte[]>> handle, EffectOffer offer, CancellationToken stop)
+    {
+        var (stamp, effect) = PayloadStamp.Split(offer.Value);
+        CallerContext.Parse(stamp.Context).MakeCurrent();
+        var result = await handle(offer with { Value = effect.ToArray() }, stop).ConfigureAwait(false);
+        return stamp.AddTo(result).ToArray();
     }
 
     private async Task OfferAsync(EffectWorker worker, EntityJournal journal, string id, CancellationToken stop)

@@ -22,7 +22,26 @@ internal sealed record HostedClass(string Name, EntityClass Class)
 {
     public string Format { get; } = Class.PersistenceIdFormat ?? $"{Uri.EscapeDataString(Name)}|{PersistenceIdAttribute.Placeholder}";
 
+    public IdFormat Ids => field ??= new IdFormat(
+        Name, Format.Split(PersistenceIdAttribute.Placeholder)[0], Format.Split(PersistenceIdAttribute.Placeholder)[^1]);
+
     public string PersistenceIdOf(string id) => Format.Replace(PersistenceIdAttribute.Placeholder, id, StringComparison.Ordinal);
+
+    /// <summary>Null for a persistence id of another form.</summary>
+    public string? IdIn(string persistenceId)
+    {
+        var hasBothEnds = persistenceId.StartsWith(Ids.Prefix, StringComparison.Ordinal)
+            && persistenceId.EndsWith(Ids.Suffix, StringComparison.Ordinal);
+        var hasId = persistenceId.Length > Ids.Prefix.Length + Ids.Suffix.Length;
+        return hasBothEnds && hasId ? persistenceId[Ids.Prefix.Length..^Ids.Suffix.Length] : null;
+    }
+
+    /// <exception cref="ConfigurationException">An entity of another class has stored under this id.</exception>
+    public void RequireOwnerOf(string persistenceId, EntityStart start)
+    {
+        if (start.Head.Version > 0 && start.Head.Type != Name)
+            throw new ConfigurationException($"'{persistenceId}' belongs to the entity '{start.Head.Type}': change [PersistenceId]");
+    }
 
     public EntityAddress AddressOf(string id, JournalGroups groups)
     {
@@ -104,8 +123,10 @@ internal sealed class EntityHost : IExtension
     public HostedState StateOf(HostedClass entity) =>
         _states.GetOrAdd(entity.Class.Type, static (type, self) => self.NewState(EntityClass.Of(type)), this);
 
+    public HostedClass? FindClass(Type entity) => _classes.GetValueOrDefault(entity);
+
     public HostedClass ClassOf(Type entity) =>
-        _classes.GetValueOrDefault(entity) ?? throw new InvalidOperationException($"this node lacks AddEntity<{entity.Name}>(name)");
+        FindClass(entity) ?? throw new InvalidOperationException($"this node lacks AddEntity<{entity.Name}>(name)");
 
     /// <summary>The bytes and the tags of an event, after its adapter.</summary>
     public (ReadOnlyMemory<byte> Content, IReadOnlyList<string> Tags) EncodeEvent(object change, string writer)

@@ -33,6 +33,7 @@ internal sealed record EntityRequest : EntityMessage
         Caller = 5,
         Alias = 6,
         CanonicalFingerprint = 7,
+        Context = 8,
     }
 
     public RequestId Id { get; set; }
@@ -50,6 +51,8 @@ internal sealed record EntityRequest : EntityMessage
     public bool NeedsReceipt { get; set; }
 
     public string? TraceParent { get; set; }
+
+    public CallerContext Context { get; set; } = CallerContext.Empty;
 
     /// <summary>See <see cref="CallOrigin.CallersOf"/>.</summary>
     public List<string>? Callers { get; set; }
@@ -70,6 +73,7 @@ internal sealed record EntityRequest : EntityMessage
                 case Field.TraceParent: request.TraceParent = field.Text(); break;
                 case Field.Alias: request.Alias = RequestId.Decode(field.Bytes()); break;
                 case Field.CanonicalFingerprint: request.CanonicalFingerprint = field.Int64(); break;
+                case Field.Context: request.Context = CallerContext.Parse(field.Text()); break;
                 case Field.Caller: (request.Callers ??= []).Add(field.Text()); break;
             }
         }
@@ -90,6 +94,8 @@ internal sealed record EntityRequest : EntityMessage
             fields.Bytes((int)Field.Alias, alias.Encode());
         if (CanonicalFingerprint is { } canonical)
             fields.Int64((int)Field.CanonicalFingerprint, canonical);
+        if (Context.Json.Length > 0)
+            fields.Text((int)Field.Context, Context.Json);
         foreach (var caller in CollectionsMarshal.AsSpan(Callers))
             fields.Text((int)Field.Caller, caller);
         return bytes.ToArray();
@@ -135,6 +141,8 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         IsTransient = 8,
         CanonicalFingerprint = 9,
         HasAsked = 10,
+        IsErased = Receipts.ErasedField,
+        Erasure = 12,
     }
 
     public AnswerKind Kind { get; set; }
@@ -163,11 +171,21 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
     /// <summary>True when a handler has asked an entity before it <see cref="AnswerKind.Threw"/>. That ask may have counted.</summary>
     public bool HasAsked { get; set; }
 
+    /// <summary>True when only the fact is left that the request has run.</summary>
+    public bool IsErased { get; set; }
+
+    /// <summary>In a receipt, the entity's last erasure at that time. A later one makes the answer count as erased.</summary>
+    public long Erasure { get; set; }
+
     public bool IsDecision => Kind is AnswerKind.Replied or AnswerKind.Refused or AnswerKind.Threw;
 
     public static EntityAnswer Of(AnswerKind kind, string reason = "") => new() { Kind = kind, Reason = reason };
 
     public static EntityAnswer Of(Outcome outcome, string reason) => Of(AnswerKind.NotStored, reason) with { Outcome = outcome };
+
+    /// <summary>To a caller of 0.4.0, that outcome says too that the request may have counted, and does not run again.</summary>
+    public static EntityAnswer OfErased() =>
+        Of(Outcome.TokenReused, "the request has run before, and its reply is erased") with { IsErased = true, HasReceipt = true };
 
     public static EntityAnswer Decode(ReadOnlyMemory<byte> bytes)
     {
@@ -185,6 +203,8 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
                 case Field.StoredBy: answer.StoredBy = RequestId.Decode(field.Bytes()); break;
                 case Field.CanonicalFingerprint: answer.CanonicalFingerprint = field.Int64(); break;
                 case Field.HasAsked: answer.HasAsked = field.Bool(); break;
+                case Field.IsErased: answer.IsErased = field.Bool(); break;
+                case Field.Erasure: answer.Erasure = field.Int64(); break;
                 case Field.IsTransient: answer.IsTransient = field.Bool(); break;
             }
         }
@@ -206,6 +226,10 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
             fields.Bytes((int)Field.StoredBy, storedBy.Encode());
         if (HasAsked)
             fields.Bool((int)Field.HasAsked, HasAsked);
+        if (IsErased)
+            fields.Bool((int)Field.IsErased, IsErased);
+        if (Erasure > 0)
+            fields.Int64((int)Field.Erasure, Erasure);
         if (IsTransient)
             fields.Bool((int)Field.IsTransient, IsTransient);
         if (CanonicalFingerprint is { } canonical)
@@ -217,12 +241,12 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
     /// <param name="entity">Such as <c>Cart 'ann'</c>.</param>
     public Exception FailureOf(string entity, object request)
     {
-        var reason = Outcome is Outcome.TokenReused ? TokenReuse : Reason;      // a node of 0.4.0 advises a new token
+        var reason = Outcome is Outcome.TokenReused && !IsErased ? TokenReuse : Reason;     // a node of 0.4.0 advises a new token
         var text = $"{entity} could not answer {request.GetType().Name}: {reason}";
         return Kind switch
         {
             AnswerKind.Refused => new OperationFailedException(Outcome.Failed, Reason),
-            AnswerKind.NotStored => new OperationFailedException(Outcome, text),
+            AnswerKind.NotStored => new OperationFailedException(Outcome, text) { IsErased = IsErased },
             AnswerKind.Threw or AnswerKind.Broken => new EntityFailedException(text, IsTransient) { HasChangedNothing = !HasAsked },
             _ => new EntityFailedException(text, isTransient: true),
         };

@@ -53,7 +53,14 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
             _isCommitNoted = true;
         }
 
-        return new EntityTurn(Entity, changes, host.Upgrades) { WallTime = time, Mutations = _mutations, Origin = origin };
+        return new EntityTurn(Entity, changes, host.Upgrades)
+        {
+            WallTime = time,
+            Context = origin.Context,
+            Services = factory.Services,
+            Mutations = _mutations,
+            Origin = origin,
+        };
     }
 
     public void OnCommitted()
@@ -69,7 +76,7 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
     /// <param name="lastEvent">The number of the event before them.</param>
     public Exception? CheckReplay(PendingCommit changes, string persistenceId, long lastEvent)
     {
-        if (_replays is null || changes.Events.Count == 0)
+        if (_replays is null || changes.Events.Count == 0 || changes.Erases)
             return null;
         foreach (var (content, tags) in changes.Events)
         {

@@ -35,7 +35,7 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
         get
         {
             var hasSnapshotWithoutEvents = start.OrdinarySnapshot == 0 || start.OrdinarySnapshot > start.Highest;
-            return start.Deleted == 0 && !hasSnapshotWithoutEvents && !IsConverted;
+            return start.Deleted <= start.Erasure && !hasSnapshotWithoutEvents && !IsConverted;
         }
     }
 
@@ -81,10 +81,10 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
             return false;
         Entity.Reset();
         Replays?.Begin(fresh => fresh.Reset());
-        await ReplayAsync(after: 0).ConfigureAwait(false);
+        await ReplayAsync(after: start.Erasure).ConfigureAwait(false);
 
         // Other journals leave a gap for a rejected event. Without a snapshot, no actor has ever had more than these.
-        if (Replayed + start.Skipped == start.Highest || start.OrdinarySnapshot < 0)
+        if (start.Erasure + Replayed + start.Skipped == start.Highest || start.OrdinarySnapshot < 0)
             return true;
         Entity = Renew();
         return false;

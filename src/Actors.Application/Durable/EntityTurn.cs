@@ -14,6 +14,8 @@ internal interface ITurnOutput
 {
     void Record(object change);
 
+    void Erase();
+
     void Send(SentMessage message);
 
     /// <param name="delay">The least time after the commit, by the clocks of the journal.</param>
@@ -28,7 +30,7 @@ internal interface ITurnOutput
 internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgrades upgrades)
 {
     private const string OnlyInHandlers =
-        "Record, Send, Schedule, Emit and WallTime work only while a handler runs: await its tasks, and keep them out of Apply";
+        "Record, Send, Schedule, Context and the like work only while a handler runs: await its tasks, and keep them out of Apply";
 
     /// <summary>A key in the data of an exception.</summary>
     private const string LoggedKey = "Actors.IsLogged";
@@ -38,6 +40,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
     private readonly Lock _lock = new();        // the tasks of one handler may run in parallel
     private readonly DurableEntity _entity = entity;
     private ExceptionDispatchInfo? _failure;
+    private HandlerResources? _resources;
     private string? _request;
     private bool _isApplying;
     private volatile bool _hasEnded;
@@ -49,6 +52,13 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
     public static EntityTurn? OfThisFlow => Running.Value;
 
     public required DateTimeOffset WallTime { get; init; }
+
+    public required CallerContext Context { get; init; }
+
+    /// <summary>Null in a test that has given none.</summary>
+    public required IServiceProvider? Services { get; init; }
+
+    public Upgrades Upgrades => upgrades;
 
     public MutationCheck? Mutations { get; init; }
 
@@ -82,6 +92,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
     public async ValueTask<object?> RunAsync(object message)
     {
         Running.Value = this;
+        Context.MakeCurrent();
         _request = message.GetType().Name;
         try
         {
@@ -95,6 +106,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
         finally
         {
             End();
+            _ = _resources?.EndAsync(_entity.LogStray);
         }
     }
 
@@ -137,6 +149,28 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
         }
 
         Mutations?.Note(_entity.Value);
+    }
+
+    public void Erase()
+    {
+        using var scope = Enter();
+        Mutations?.RequireUnchanged(_entity.Value);
+        HasApplied = true;
+        _entity.Reset();
+        output.Erase();
+        Mutations?.Note(_entity.Value);
+    }
+
+    public IServiceProvider HandlerServices()
+    {
+        using var scope = Enter();
+        return (_resources ??= new HandlerResources(Services)).OpenScope();
+    }
+
+    public CancellationToken HandlerCancellation()
+    {
+        using var scope = Enter();
+        return (_resources ??= new HandlerResources(Services)).Cancellation;
     }
 
     public void Send(Type target, string id, object message)

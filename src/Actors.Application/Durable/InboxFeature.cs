@@ -1,7 +1,9 @@
 using Actors.Hosting;
+using Actors.Persistence.Members;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using Akka.Hosting;
 
 namespace Actors.Durable;
 
@@ -13,6 +15,8 @@ internal sealed class InboxFeature : NodeFeature
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Application, Start)];
 
     public override void RequireServices(IServiceProvider services, Config hocon) => _ = InboxGuard.IsPausedIn(hocon);
+
+    public override void Configure(AkkaConfigurationBuilder akka) => NodeRole.Add(akka, ErasureRoles.Known);
 
     private static void Start(ExtendedActorSystem system)
     {

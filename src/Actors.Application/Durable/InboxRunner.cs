@@ -71,7 +71,7 @@ internal sealed class InboxRunner
             else if (_mustRead)
                 await ReadAsync().ConfigureAwait(false);
             else if (_entity.Snapshots.IsOverdue)
-                await _entity.TryCommitAsync(_entity.NewCommit(span: null)).ConfigureAwait(false);
+                await _entity.TryCommitAsync(_entity.NewCommit(span: null, CallerContext.Empty)).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -100,6 +100,8 @@ internal sealed class InboxRunner
         _version = _entity.Head.Version;
         foreach (var timer in commit.Timers)
             _page.RemoveAll(item => item.Parcel.Kind is ParcelKind.Timer && item.Parcel.Text == timer.Name);
+        if (commit.Erasure > 0)
+            ReadAgain();        // the recovery also finishes a long erasure
     }
 
     private void Rewind()
@@ -140,6 +142,8 @@ internal sealed class InboxRunner
 
     private async Task<Progress> RunAsync(InboxItem item)
     {
+        if (item.Parcel.IsErasedBy(_entity.Erasure))
+            return await DropAsync(item).ConfigureAwait(false);
         if (Read(item.Parcel) is not { } message)
             return Progress.Stuck;
         var isSuspect = _guard.IsSuspect(item) && _survived?.Contains(item.Number) is not true;
@@ -163,6 +167,16 @@ internal sealed class InboxRunner
         {
             _guard.Exit();
         }
+    }
+
+    private async Task<Progress> DropAsync(InboxItem item)
+    {
+        var changes = _entity.NewCommit(span: null, CallerContext.Empty);
+        changes.Commit.Handled = item.Number;
+        if (!await _entity.TryCommitAsync(changes).ConfigureAwait(false))
+            return ReadAgain();
+        _entity.Host.Log.Warning("{0} drops a {1}, because it was erased meanwhile", _entity.Name, item.Parcel.Describe());
+        return Progress.Committed;
     }
 
     // The commit removes the marks. Without one they go too, or unrelated crashes would park a parcel that waits.
@@ -200,7 +214,8 @@ internal sealed class InboxRunner
         var outcome = AnswerKind.Retry;
         try
         {
-            var origin = new CallOrigin(_entity.Name, item.Id, callers: []);
+            var context = CallerContext.Parse(PayloadStamp.Split(item.Parcel.Payload).Stamp.Context);
+            var origin = new CallOrigin(_entity.Name, item.Id, callers: []) { Context = context };
             var time = DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(item.Row.Time, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
             var decision = await _entity.DecideAsync(message, origin, time, meter.Span, hasCaller: false).ConfigureAwait(false);
             if (decision.Failure is { } failure && TransientFailures.Include(failure))
@@ -250,7 +265,7 @@ internal sealed class InboxRunner
     {
         try
         {
-            var message = _entity.Host.Messages.Read(parcel.Payload)!;
+            var message = _entity.Host.Messages.Read(PayloadStamp.Split(parcel.Payload).Payload)!;
             var upgrades = _entity.Host.Upgrades;
             return parcel.Kind is ParcelKind.Return
                 ? new ReturnedMessage(parcel.From.Type, parcel.From.Id, parcel.Text, type => upgrades.ToReadable(message, [type]))

@@ -57,15 +57,24 @@ internal sealed class RequestRunner(StoredEntity entity)
         ActivityContext.TryParse(traceParent, traceState: null, isRemote: true, out var span) ? new StoredTrace(span) : default;
 
     /// <summary>Null when the request has not run before.</summary>
-    private static EntityAnswer? FirstAnswer(EntityRequest call, long? canonical, long? canonicalAsSent, ReceiptLookup lookup)
+    private EntityAnswer? FirstAnswer(EntityRequest call, long? canonical, long? canonicalAsSent, ReceiptLookup lookup)
     {
         const string TooOld = "the call is older than its receipt would be, so it may have counted: check the caller's clock";
         if (lookup.Answer.IsEmpty)
             return lookup.MayBeForgotten ? EntityAnswer.Of(Outcome.Unknown, TooOld) : null;
-        var first = EntityAnswer.Decode(lookup.Answer);
+        var first = ReadReceipt(lookup);
+        if (first.IsErased)
+            return first;
         var hasSameBytes = first.Fingerprint == RequestFingerprint.OfPayload(call);
         var hasSameValues = first.CanonicalFingerprint is { } stored && (stored == canonical || stored == canonicalAsSent);
         return hasSameBytes || hasSameValues ? first : EntityAnswer.Of(Outcome.TokenReused, EntityAnswer.TokenReuse);
+    }
+
+    // An erasure cannot find the receipts of calls, so they keep their answers until they expire or are purged.
+    private EntityAnswer ReadReceipt(ReceiptLookup lookup)
+    {
+        var stored = EntityAnswer.Decode(lookup.Answer);
+        return stored.IsErased || stored.Erasure < entity.Erasure ? EntityAnswer.OfErased() : stored;
     }
 
     /// <summary>Null without a token of the caller, and below the level. A caller of 0.4.0 sends none, so this node makes it.</summary>
@@ -101,17 +110,20 @@ internal sealed class RequestRunner(StoredEntity entity)
             if (!entity.Confirm(lookup.Version))
                 return null;
             if (!lookup.Answer.IsEmpty)
-                return EntityAnswer.Decode(lookup.Answer);
+                return ReadReceipt(lookup);
         }
 
         var storesAlias = call?.Alias is not null && await entity.CommitsAtAsync(JournalMachine.NinthLevel).ConfigureAwait(false);
         var start = Stopwatch.GetTimestamp();
-        var origin = new CallOrigin(entity.Name, call?.Id ?? RequestId.New(), (IReadOnlyList<string>?)call?.Callers ?? []);
+        var origin = new CallOrigin(entity.Name, call?.Id ?? RequestId.New(), (IReadOnlyList<string>?)call?.Callers ?? [])
+        {
+            Context = call?.Context ?? CallerContext.Empty,
+        };
         var decision = await entity.DecideAsync(request, origin, DateTimeOffset.UtcNow, meter.Span, hasCaller: true).ConfigureAwait(false);
         decision.Answer.HasAsked = origin.HasAsked && decision.Answer.Kind is AnswerKind.Threw;
         var isSlow = Stopwatch.GetElapsedTime(start) > SlowHandler;
         var needsReceipt = call is not null && (call.NeedsReceipt || origin.HasAsked || isSlow);
-        if (!decision.Changes.HasChanges && !needsReceipt)
+        if (!decision.Answer.IsDecision || (!decision.Changes.HasChanges && !needsReceipt))
             return decision.Answer;
         decision.Changes.Commit.Trace = meter.Next;
         decision.Answer.CanonicalFingerprint = canonical;
@@ -129,6 +141,7 @@ internal sealed class RequestRunner(StoredEntity entity)
         if (call is not null)
         {
             answer.HasReceipt = true;
+            answer.Erasure = changes.LastErasure;
             answer.Fingerprint = RequestFingerprint.OfPayload(call);
             changes.Commit.Request = call.Id;
             changes.Commit.Answer = answer.Encode();

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
+using Actors.Persistence.Members;
 using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -39,7 +40,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
     /// <summary>That of the handler which runs, or has run last.</summary>
     public CallOrigin? Origin { get; private set; }
 
-    /// <summary>False while the object may differ from the journal. The next three properties need a load.</summary>
+    /// <summary>False while the object may differ from the journal. The next four properties need a load.</summary>
     public bool IsLoaded { get; private set; }
 
     public EntityAddress Address { get; private set; } = EntityAddress.None;
@@ -47,6 +48,9 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
     public EntityJournal Journal { get; private set; } = null!;
 
     public EntityHead Head { get; private set; } = EntityHead.None;
+
+    /// <inheritdoc cref="EntityStart.Erasure"/>
+    public long Erasure { get; private set; }
 
     /// <exception cref="OperationFailedException">The journal does not answer. Any other exception is of the data or the class.</exception>
     public Task LoadAsync() => TryLoadAsync(caller: null);
@@ -92,7 +96,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         Origin = origin;
         while (true)
         {
-            var changes = NewCommit(span);
+            var changes = NewCommit(span, origin.Context);
             var turn = entity.NewTurn(changes, origin, time);
             ReadOnlyMemory<byte> reply = default;
             Exception? failure = null;
@@ -122,6 +126,8 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
                 return Failed(message, changes, failure, hasCaller);
             }
 
+            if (changes.NeedsUpgrade && await RequireUpgradeAsync(changes).ConfigureAwait(false) is { } refusal)
+                return refusal;
             if (entity.CheckReplay(changes, Address.PersistenceId, _lastEvent) is { } difference)
                 return Failed(message, changes, difference, hasCaller);
             IsLoaded = true;
@@ -130,10 +136,13 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
     }
 
     // Akka's replay filter drops the events of a writer that returns after another one.
-    public PendingCommit NewCommit(Activity? span)
+    public PendingCommit NewCommit(Activity? span, CallerContext context)
     {
-        _writer = span is { Recorded: true } ? null : _writer ?? Guid.NewGuid().ToString();
-        return new PendingCommit(host, _groups, Address, _writer ?? span!.Id!);
+        var writer = span is { Recorded: true } ? span.Id : null;
+        if (context.Json.Length > 0)
+            writer = PayloadCodec.WriterWith(writer ?? Guid.NewGuid().ToString(), context.Json);
+        _writer = writer is null ? _writer ?? Guid.NewGuid().ToString() : null;
+        return new PendingCommit(host, _groups, Address, writer ?? _writer!) { LastEvent = _lastEvent, EarlierErasure = Erasure };
     }
 
     /// <summary>False when the commit is fenced, and nothing is stored.</summary>
@@ -142,7 +151,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
     public async Task<bool> TryCommitAsync(PendingCommit changes, long repeatedAt = 0)
     {
         InvariantViolation.Require(IsLoaded || changes.Events.Count == 0, $"{Name} commits events, although its state is not loaded");
-        var hasState = IsLoaded;
+        var hasState = IsLoaded && !changes.Erases;     // the fields of the object may have erased data, so it is renewed
         IsLoaded = false;
         await host.Journal.WriterAsync(Address.PersistenceId).ConfigureAwait(false);
         await Journal.RequireLevelAsync().ConfigureAwait(false);
@@ -182,6 +191,30 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         return events.Memory;
     }
 
+    /// <summary>Null when the commit can be stored. Until all members are upgraded, it loses the contexts of its backlog for that.</summary>
+    private async ValueTask<Decision?> RequireUpgradeAsync(PendingCommit changes)
+    {
+        var subject = changes.Erases ? "an erasure" : "the context of a message, a timer or an effect";
+        string obstacle;
+        if (!await CommitsAtAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
+            obstacle = Journal.NeedsNinthLevel(subject);
+        else if (ErasureRoles.FindOlderMember(host.System) is { } member)
+            obstacle = $"{subject} needs {VersionNames.Own} on all members: upgrade {member}";
+        else
+            return null;
+
+        if (changes.Erases)
+        {
+            changes.Clear();
+            var failure = new OperationFailedException(Outcome.Unavailable, obstacle);
+            return new Decision(EntityAnswer.Of(failure.Outcome, obstacle), changes, failure);
+        }
+
+        host.StateOf(hosted).WarnOnce($"stores its context only with its events, because {obstacle}");
+        changes.RemoveStamps();
+        return null;
+    }
+
     private static bool IsRefusal(Exception failure) =>
         failure is CommandRejectedException or OperationFailedException { Outcome: Outcome.Failed };
 
@@ -217,12 +250,19 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         Journal = journal.Entities;
 
         var start = await Journal.ReadStartAsync(persistenceId).ConfigureAwait(false);
-        if (start.Head.Version > 0 && start.Head.Type != hosted.Name)
-            throw new ConfigurationException($"'{persistenceId}' belongs to the entity '{start.Head.Type}': change [PersistenceId]");
+        hosted.RequireOwnerOf(persistenceId, start);
+        if (start.IsErasing)
+        {
+            // It would also erase the receipts of the next commits.
+            await Journal.FinishErasuresAsync().ConfigureAwait(false);
+            start = await Journal.ReadStartAsync(persistenceId).ConfigureAwait(false);
+        }
+
         _lastEvent = await entity.RecoverAsync(journal, persistenceId, start).ConfigureAwait(false);
         InvariantViolation.Require(_lastEvent >= start.Highest, $"{Name} has recovered up to event {_lastEvent} of {start.Highest}");
 
         Head = start.Head;
+        Erasure = start.Erasure;
         _highest = start.Highest;
         _writer = null;
         IsLoaded = true;

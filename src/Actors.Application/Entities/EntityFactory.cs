@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,12 +16,17 @@ internal sealed class ScopedEntity(object instance, AsyncServiceScope scope) : I
 }
 
 /// <summary>Creates the objects of one entity, from the start of its actor to the end.</summary>
-/// <param name="create">Calls the constructor with the services of a scope.</param>
-internal sealed class EntityFactory(IServiceProvider services, Func<IServiceProvider, object> create) : IDisposable
+/// <param name="logStray">See <see cref="DurableEntity.Attach"/>.</param>
+internal sealed class EntityFactory(IServiceProvider services, Type type, string id, Action<string, Exception>? logStray = null)
+    : IDisposable
 {
+    private static readonly ConcurrentDictionary<Type, Type?> IdTypeOf = [];
+
     private readonly Lock _lock = new();
     private ScopedEntity? _current;
     private bool _hasEnded;
+
+    public IServiceProvider Services => services;
 
     /// <summary>An object that the caller disposes.</summary>
     public ScopedEntity CreateSpare()
@@ -28,7 +34,7 @@ internal sealed class EntityFactory(IServiceProvider services, Func<IServiceProv
         var scope = services.CreateAsyncScope();
         try
         {
-            return new ScopedEntity(create(scope.ServiceProvider), scope);
+            return new ScopedEntity(Create(scope.ServiceProvider), scope);
         }
         catch
         {
@@ -60,5 +66,13 @@ internal sealed class EntityFactory(IServiceProvider services, Func<IServiceProv
             _current?.Dispose();
             _current = null;
         }
+    }
+
+    private object Create(IServiceProvider scope)
+    {
+        object[] arguments = IdTypeOf.GetOrAdd(type, IdTypes.Of) is { } idType ? [IdTypes.Parse(type.Name, idType, id)] : [];
+        var entity = ActivatorUtilities.CreateInstance(scope, type, arguments);
+        (entity as DurableEntity)?.Attach(id, logStray);
+        return entity;
     }
 }

@@ -4,7 +4,6 @@ using Actors.Persistence;
 using Akka.Actor;
 using Akka.Actor.Internal;
 using Akka.Event;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors;
 
@@ -13,8 +12,6 @@ namespace Actors;
 internal sealed class EntityProducer<TEntity>(IServiceProvider services, EntityType type, string id) : IIndirectActorProducer
     where TEntity : class
 {
-    private static readonly Type? IdType = IdTypes.Of(typeof(TEntity));
-
     private EntityFactory? _factory;
     private EntityQueue? _queue;
 
@@ -24,21 +21,13 @@ internal sealed class EntityProducer<TEntity>(IServiceProvider services, EntityT
     {
         _queue ??= WrapMailbox(InternalCurrentActorCellKeeper.Current!);
         _factory?.Dispose();
-        _factory = new EntityFactory(services, Create);
+        _factory = new EntityFactory(services, typeof(TEntity), id, LogStray);
         var entity = _factory.Renew().Instance;
         _queue.Actor = entity as ActorBase ?? Host((DurableEntity)entity, _factory, _queue);
         return _queue.Actor;
     }
 
     public void Release(ActorBase actor) => _factory?.Dispose();
-
-    private object Create(IServiceProvider scope)
-    {
-        object[] arguments = IdType is null ? [] : [IdTypes.Parse(typeof(TEntity).Name, IdType, id)];
-        object entity = ActivatorUtilities.CreateInstance<TEntity>(scope, arguments);
-        (entity as DurableEntity)?.Attach(id, LogStray);
-        return entity;
-    }
 
     private void LogStray(string problem, Exception cause) => type.Log.Error(cause, "{0}: {1}", type.NameOf(id), problem);
 

@@ -169,7 +169,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
     {
         ArgumentNullException.ThrowIfNull(request);
         _durable?.RequireHandlerFor(request, _upgrades);
-        var first = new EntityRequest { Id = RequestId.New(), Payload = Codec.Write(request) };
+        var first = new EntityRequest { Id = RequestId.New(), Payload = Codec.Write(request), Context = CallerContext.Current };
         var origin = EntityTurn.Current?.Origin;
         if (origin is not null)
         {

@@ -53,6 +53,7 @@ internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<F
     private static int? StatusOf(Exception failure) => failure switch
     {
         _ when failure.Has(FailureMark.InvalidEntityId) => Status400BadRequest,
+        OperationFailedException { IsErased: true } => Status410Gone,
         OperationFailedException { Outcome: Outcome.Failed or Outcome.TokenReused or Outcome.TooLarge } or InvalidRequestIdException =>
             Status422UnprocessableEntity,
         OperationFailedException or AskTimeoutException or RequestMemoryFullException or EntityFailedException { IsTransient: true } =>

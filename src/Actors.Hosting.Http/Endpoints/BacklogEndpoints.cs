@@ -93,7 +93,7 @@ internal static class BacklogEndpoints
     private static string NameOf(ApiRequest request) =>
         request.ScopeOfPath is { Kind: "keyspace" } ? request.Keyspace.Name : request.GroupOrShard.Name.Value;
 
-    private static BacklogList ListOf(Query query)
+    public static BacklogList ListOf(Query query)
     {
         _ = query.Required("list", string.Join(" or ", Lists));
         return Enum.Parse<BacklogList>(query.OneOf("list", Lists), ignoreCase: true);

@@ -134,13 +134,13 @@ internal static class JournalEndpoints
             ?? throw new ProblemException(Problem.NoSuchGroup($"there is no journal '{request.GroupName}': {known}"));
     }
 
-    private static int LimitOf(Query query) => (int)query.Number("limit", 1, JournalLimits.MaxPageRecords, DefaultLimit);
+    public static int LimitOf(Query query) => (int)query.Number("limit", 1, JournalLimits.MaxPageRecords, DefaultLimit);
 
     private static string IdOf(Query query) => TextOf(query, "id") is { Length: > 0 } id
         ? id
         : throw new ProblemException(Problem.BadParameter("id", "is missing: give a persistence id"));
 
-    private static string TextOf(Query query, string name, int maxBytes = JournalLimits.MaxIdBytes)
+    public static string TextOf(Query query, string name, int maxBytes = JournalLimits.MaxIdBytes)
         => query.Bytes(name) is var bytes && bytes.Length <= maxBytes && Utf8.IsValid(bytes)
             ? Encoding.UTF8.GetString(bytes)
             : throw new ProblemException(Problem.BadParameter(name, $"must be UTF-8 text of at most {maxBytes} bytes"));

@@ -16,7 +16,8 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
     public IReadOnlyList<ApiRoute> Routes { get; } =
     [
         .. Keys(Group, ""), .. Keys(Keyspace, "InKeyspace"), .. Groups(), .. Operations(), .. Shards(), .. Broadcasts(), .. Node(),
-        .. JournalEndpoints.Routes(), .. ProjectionEndpoints.Routes(), .. NodesEndpoints.Routes(), .. BackupEndpoints.Routes(),
+        .. JournalEndpoints.Routes(), .. EntityEndpoints.Routes(),
+        .. ProjectionEndpoints.Routes(), .. NodesEndpoints.Routes(), .. BackupEndpoints.Routes(),
         .. BacklogEndpoints.Routes(Group, ""), .. BacklogEndpoints.Routes(Keyspace, "InKeyspace"),
         .. StateEndpoints.Routes(Group, Keyspace),
         .. LeaseEndpoints.Routes(), .. ContractEndpoints.Routes(), .. RegionsEndpoints.Routes(),

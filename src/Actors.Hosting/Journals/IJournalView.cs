@@ -78,6 +78,9 @@ internal sealed record JournalRecord(long Number, long Size, ReadOnlyMemory<byte
     /// <summary>The manifest of the event adapter.</summary>
     public string AdapterManifest { get; init; } = "";
 
+    /// <summary>The context of the entity's caller as JSON; usually empty.</summary>
+    public string Context { get; init; } = "";
+
     public IReadOnlyList<string> Tags { get; init; } = [];
 
     /// <summary>The latest marks of an event, the oldest first. The last one says whether it is skipped.</summary>

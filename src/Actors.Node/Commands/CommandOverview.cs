@@ -32,7 +32,8 @@ internal static class CommandOverview
         ]),
         Section.Of("Look into an application", terminal,
         [
-            JournalCommand.Create, ProjectionsCommand.Create, StateCommand.Create, BacklogCommand.Create, ContractsCommand.Create,
+            EntityCommand.Create, JournalCommand.Create, ProjectionsCommand.Create, StateCommand.Create, BacklogCommand.Create,
+            ContractsCommand.Create,
         ]),
         Section.Of("Keys and messages", terminal,
         [

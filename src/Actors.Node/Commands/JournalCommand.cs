@@ -8,7 +8,7 @@ namespace Actors.Node.Commands;
 /// <summary><c>actors journal list|ids|events|snapshots|payload|skip|unskip|verify|discard-import</c>.</summary>
 internal static class JournalCommand
 {
-    private const string DefaultJournal = "persistence";
+    public const string DefaultJournal = "persistence";
 
     public static Command Create(Terminal terminal) => new("journal", "The persistent actors of an application: their events and snapshots")
     {
@@ -122,7 +122,7 @@ internal static class JournalCommand
     }
 
     /// <summary>A command with the option <c>--journal</c>. <paramref name="run"/> gets the path of that journal.</summary>
-    private static Command OfJournal(
+    public static Command OfJournal(
         Terminal terminal, string name, string description, IEnumerable<Symbol> symbols, Func<ClientContext, string, Task<int>> run,
         double timeoutSeconds = ClientCommand.DefaultTimeoutSeconds)
     {

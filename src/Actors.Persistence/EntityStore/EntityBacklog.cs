@@ -71,10 +71,15 @@ internal sealed class EntityBacklog : IBacklogRows
     public byte[] IdentityOf(byte[] key, IStateReader state) => Typed.IdentityOf([.. Inner(key)], SpaceOf(key, state));
 
     /// <summary>An operator names the type of the entities.</summary>
-    public string? TargetOf(byte[] key, IStateReader state)
+    public string? TargetOf(byte[] key, IStateReader state) => MessageAt(key, state)?.To.Type;
+
+    /// <summary>From level 9 on, an operator may name one entity. That chooses its own items, and the messages to and from it.</summary>
+    public bool IsChosenBy(string target, byte[] key, IStateReader state)
     {
-        var mayBeMessage = Inbox.IsParcel(Inner(key)) || RowKeys.KindOf(Inner(key)) is RowKind.Message;
-        return mayBeMessage && ParcelIn(state.Get(key)!) is { Kind: ParcelKind.Message } message ? message.To.Type : null;
+        if (target is not [BacklogReview.OfEntity, .. var id] || state.Level < JournalMachine.NinthLevel)
+            return target == TargetOf(key, state);
+        var isOwn = Encoding.UTF8.GetString(SpaceOf(key, state).Id) == id;
+        return isOwn || (MessageAt(key, state) is { } message && (message.From.PersistenceId == id || message.To.PersistenceId == id));
     }
 
     public Envelope? EnvelopeOf(byte[] key, IStateReader state)
@@ -92,6 +97,12 @@ internal sealed class EntityBacklog : IBacklogRows
     private static ReadOnlySpan<byte> Inner(ReadOnlySpan<byte> key) => key[EntitySpace.PrefixLength(key)..];
 
     private static Parcel ParcelIn(byte[] row) => Parcel.Decode(WaitingRow.Decode(row).Command);
+
+    private static Parcel? MessageAt(byte[] key, IStateReader state)
+    {
+        var mayBeMessage = Inbox.IsParcel(Inner(key)) || RowKeys.KindOf(Inner(key)) is RowKind.Message;
+        return mayBeMessage && ParcelIn(state.Get(key)!) is { Kind: ParcelKind.Message } message ? message : null;
+    }
 
     private static EntitySpace SpaceOf(byte[] key, IStateReader state, ApplyContext? context = null) =>
         new(state, context, key[..EntitySpace.PrefixLength(key)]);

@@ -44,6 +44,7 @@ internal sealed class EntityCommit
         Snapshot = 13,
         Trace = 14,
         Alias = 15,
+        Erasure = 16,
     }
 
     public ReadOnlyMemory<byte> PersistenceId { get; set; }
@@ -66,6 +67,9 @@ internal sealed class EntityCommit
     public RequestId? Alias { get; set; }
 
     public ReadOnlyMemory<byte> Answer { get; set; }
+
+    /// <summary>The number of an <see cref="ErasureMark"/> among its events; usually 0. It needs level 9.</summary>
+    public long Erasure { get; set; }
 
     /// <summary>The number of the parcel that leaves the inbox; 0 for the request of a caller.</summary>
     public long Handled { get; set; }
@@ -97,6 +101,7 @@ internal sealed class EntityCommit
                 case Field.Highest: commit.Highest = field.Int64(); break;
                 case Field.FirstEvent: commit.FirstEvent = field.Int64(); break;
                 case Field.Handled: commit.Handled = field.Int64(); break;
+                case Field.Erasure: commit.Erasure = field.Int64(); break;
                 case Field.Refusal: commit.Refusal = field.Text(); break;
                 default: commit.Read((Field)field.Number, field.Bytes()); break;
             }
@@ -126,6 +131,8 @@ internal sealed class EntityCommit
 
         if (Alias is { } alias)
             fields.Bytes((int)Field.Alias, alias.Encode());
+        if (Erasure > 0)
+            fields.Int64((int)Field.Erasure, Erasure);
         if (Refusal is not null)
             fields.Text((int)Field.Refusal, Refusal);
         if (Snapshot is not null)

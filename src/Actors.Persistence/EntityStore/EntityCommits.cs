@@ -12,6 +12,7 @@ internal sealed class EntityCommits(ApplyContext context)
 
     private readonly EventWrites _events = new(context);
     private readonly Receipts _receipts = new(context.State);
+    private readonly List<(EntitySpace Space, long Mark)> _erased = [];
 
     public void Apply(ref ByteReader reader, ByteWriter answer)
     {
@@ -30,7 +31,9 @@ internal sealed class EntityCommits(ApplyContext context)
         }
 
         _events.End();
-        _receipts.Expire(context);
+        _receipts.Expire(context, hasErasure: _erased.Count > 0);
+        var erasures = new Erasures(context);
+        _erased.ForEach(each => erasures.Begin(each.Space, each.Mark));
     }
 
     private static CommitResult Check(EntityCommit commit, EntitySpace space, IdRecord? record)
@@ -99,14 +102,16 @@ internal sealed class EntityCommits(ApplyContext context)
         if (events.Remaining > 0)
             _events.Append(space.Id, record, commit.FirstEvent, ref events);
         if (commit.Request is { } request)
-            _receipts.Add(space, request, commit.Answer.ToArray());
+            _receipts.Add(space, request, commit.Answer.ToArray(), commit.Erasure);
         if (commit.Alias is { } alias)
-            _receipts.Add(space, alias, commit.Answer.ToArray());
+            _receipts.Add(space, alias, commit.Answer.ToArray(), commit.Erasure);
         if (commit.Handled > 0)
             Settle(space, commit.Handled, commit.Refusal);
         if (commit.BacklogItems > 0)
             StoreBacklog(commit, space);
         commit.Snapshot?.SaveTo(space);
+        if (commit.Erasure > 0)
+            _erased.Add((space, commit.Erasure));
     }
 
     private void DropParts(EntityCommit commit)

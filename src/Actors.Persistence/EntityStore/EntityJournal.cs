@@ -17,6 +17,12 @@ internal sealed record EntityStart(EntityHead Head, long Highest, long Deleted, 
     public bool HasInbox { get; init; }
 
     public EntitySnapshot? Snapshot { get; init; }
+
+    /// <summary>The number of the last <see cref="ErasureMark"/>; 0 for none. The history begins after it.</summary>
+    public long Erasure { get; init; }
+
+    /// <summary>True while rows from before that mark are left.</summary>
+    public bool IsErasing { get; init; }
 }
 
 /// <param name="Version">The entity's version at the look-up.</param>
@@ -54,6 +60,9 @@ internal sealed class EntityJournal(JournalClient journal)
         _level = Math.Max(_level, current);
         return current >= level;
     }
+
+    public string NeedsNinthLevel(string subject) =>
+        $"{subject} needs level 9 of group '{journal.Group.Id}': start all nodes with {VersionNames.Own}";
 
     /// <exception cref="OperationFailedException">The group is below the level, or does not answer.</exception>
     public async ValueTask RequireLevelAsync()
@@ -98,6 +107,8 @@ internal sealed class EntityJournal(JournalClient journal)
         {
             HasInbox = answer.Bool(),
             Snapshot = answer.Block() is { IsEmpty: false } snapshot ? EntitySnapshot.Decode(snapshot) : null,
+            Erasure = answer.Remaining > 0 ? answer.Int64() : 0,
+            IsErasing = answer.Remaining > 0 && answer.Bool(),
         };
     }
 
@@ -145,6 +156,28 @@ internal sealed class EntityJournal(JournalClient journal)
         var note = EffectNote.Decode(answer.Block().ToArray());
         return new EffectOffer(answer.Int64(), note.Id, answer.Int32(), answer.Block().ToArray()) { Key = note.Key, Trace = note.Trace };
     }
+
+    /// <summary>Null from a leader of an earlier version.</summary>
+    /// <inheritdoc cref="WaitingItems.Of" path="/param"/>
+    public async Task<List<WaitingItem>?> ReadWaitingAsync(string id, IReadOnlyList<IdFormat> targets)
+    {
+        for (List<WaitingItem> items = []; ;)
+        {
+            var query = Begin(EntityQuery.Waiting, id);
+            WaitingItems.WriteTargets(query, targets);
+            query.Int32(items.Count);
+            var answer = new ByteReader(await AskAsync(query).ConfigureAwait(false));
+            if (answer.Remaining == 0)
+                return null;
+            var page = ReadPage(ref answer, (key, row) => new WaitingItem(Encoding.UTF8.GetString(key), WaitingRow.Decode(row)));
+            items.AddRange(page.Items);
+            if (!page.HasMore)
+                return items;
+        }
+    }
+
+    /// <summary>Ends when the group has no unfinished erasure. Each node also does this once a minute.</summary>
+    public Task FinishErasuresAsync() => journal.ExpireKeptEventsAsync(limit: TimeSpan.Zero);
 
     /// <summary>True while a message, a timer or an effect of the id waits.</summary>
     public async Task<bool> HasBacklogAsync(string id) =>

@@ -16,6 +16,7 @@ internal enum EntityQuery : byte
 
     /// <summary>It names a <see cref="DueList"/> in place of a persistence id.</summary>
     Due = 6,
+    Waiting = 7,
 }
 
 /// <summary>Answers the queries of <see cref="EntityJournal"/>.</summary>
@@ -50,6 +51,9 @@ internal static class EntityQueries
             case EntityQuery.Due:
                 WritePage(state.Scan([.. subject, .. reader.Block().Span, 0], [.. subject, byte.MaxValue]), answer);
                 break;
+            case EntityQuery.Waiting:
+                WritePage(WaitingItems.Of(space, state, WaitingItems.ReadTargets(ref reader)).Skip(reader.Int32()), answer);
+                break;
             default:
                 throw new CommandRejectedException($"{query} {JournalMachine.UnknownQuery}");
         }
@@ -65,6 +69,9 @@ internal static class EntityQueries
         answer.Int64(SkipMarks.CountOf(state, space.Id));
         answer.Bool(!new Inbox(space).IsEmpty);
         answer.Block(EntitySnapshot.In(space)?.Encode());
+        var erasure = Erasures.LastIn(space);
+        answer.Int64(erasure);
+        answer.Bool(erasure > 0 && Erasures.IsUnfinished(state, space.Id));
     }
 
     // A reply may be larger than a page.

@@ -30,11 +30,20 @@ internal enum EntityRow : byte
     /// <summary>By the number of a parcel: its <see cref="ParcelMarks"/>.</summary>
     Marks = 41,
 
+    /// <summary>The number of the last <see cref="ErasureMark"/>.</summary>
+    Erasure = 42,
+
     /// <summary>This and the next kinds are in the space of the empty id, which all entities share.</summary>
     Expiry = 48,
     Receipt = 49,
     TokenAge = 50,
     Due = 51,
+
+    /// <summary>By a persistence id: how far its unfinished erasure has come.</summary>
+    Erasing = 52,
+
+    /// <summary>By the key of a token's receipt: the erasure that its request has made. A purge erases that reply too.</summary>
+    ErasingReply = 53,
 }
 
 /// <summary>The part of the journal's state with the rows of one entity.</summary>

@@ -8,7 +8,7 @@ internal static class HistoryChanges
     /// <summary>An event is skipped, or no longer. The new version makes a running entity replay before its next write.</summary>
     public static void OnMarked(ApplyContext context, ReadOnlySpan<byte> id)
     {
-        if (Fence(context, id) is { } space && IdRecord.Of(context.State, id) is { Deleted: 0 })
+        if (Fence(context, id) is { } space && IdRecord.Of(context.State, id)?.Deleted <= Erasures.LastIn(space))
             EntitySnapshot.Remove(space);
     }
 

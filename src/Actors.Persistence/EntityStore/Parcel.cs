@@ -32,6 +32,9 @@ internal enum ParcelKind : byte
     Return = 2,
     Timer = 3,
     EffectResult = 4,
+
+    /// <summary>Only in the answer with <see cref="WaitingItems"/>.</summary>
+    Effect = 5,
 }
 
 /// <summary>Anything that waits for an entity's handler.</summary>
@@ -63,6 +66,10 @@ internal sealed record Parcel(ParcelKind Kind, ReadOnlyMemory<byte> Payload)
             FirstId = reader.Remaining > 0 ? RequestId.Decode(reader.Block()) : null,
         };
     }
+
+    /// <summary>True when the parcel stems from a request of its entity from before that erasure. A message is its sender's.</summary>
+    public bool IsErasedBy(long erasure) =>
+        erasure > 0 && Kind is not ParcelKind.Message && PayloadStamp.Split(Payload).Stamp.Erasure < erasure;
 
     /// <exception cref="CommandRejectedException">The parcel is no message.</exception>
     public Parcel Returned(string reason) => Kind is ParcelKind.Message

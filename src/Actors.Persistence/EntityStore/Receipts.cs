@@ -31,6 +31,9 @@ internal readonly record struct RequestId(long Time, UInt128 Value)
 /// <summary>The stored answers to requests, and their expiry.</summary>
 internal sealed class Receipts
 {
+    /// <summary>The only field of an erased answer. It tells that the request has run, and nothing else.</summary>
+    public const int ErasedField = 11;
+
     /// <summary>A call is repeated for one minute. The rest is for a caller with a late clock.</summary>
     private const long CallRetentionMs = 120_000;
 
@@ -41,11 +44,17 @@ internal sealed class Receipts
     private const int TokensPerCommand = 250;
 
     private static readonly byte[] ExpiryKey = EntitySpace.SharedKey(EntityRow.Expiry);
+    private static readonly byte[] Erased = FieldWriter.Encode(fields => fields.Bool(ErasedField, true));
 
     private long _floor;
     private long _lastCommit;
     private long _erasedUpTo;
     private long _oldestToken = long.MaxValue;
+
+    // A caller's clock may be ahead, and the floor must not follow it. So a purge erases such receipts one by one.
+    private long _latestCall;
+    private long _earlyFrom;
+    private long _earlyTo;
 
     public Receipts(IStateReader state)
     {
@@ -56,6 +65,11 @@ internal sealed class Receipts
         _lastCommit = reader.Int64();
         _erasedUpTo = reader.Int64();
         _oldestToken = reader.Int64();
+        if (reader.Remaining == 0)
+            return;
+        _latestCall = reader.Int64();
+        _earlyFrom = reader.Int64();
+        _earlyTo = reader.Int64();
     }
 
     public static byte[] KeyOf(EntitySpace space, RequestId id) => id.IsToken
@@ -71,31 +85,59 @@ internal sealed class Receipts
         receipts.SaveTo(space.Journal.State);
     }
 
-    public static void Purge(IStateSpace state)
+    /// <summary>Erases the answer in the receipt of a token, unless its request has made this erasure.</summary>
+    /// <param name="key">Its key within the space.</param>
+    public static void EraseToken(EntitySpace space, byte[] key, long erasure)
     {
+        var madeBy = space.Journal.State.Get(ErasingKey(space.WholeKey(key)));
+        if (madeBy is null || Cells.NumberIn(madeBy) != erasure)
+            space.Put(key, Erased);
+    }
+
+    /// <summary>Removes the answers that may quote erased data. Returns true when there may be more.</summary>
+    public static bool Purge(IStateSpace state)
+    {
+        if (state.Level < JournalMachine.EighthLevel)
+            return false;
         var receipts = new Receipts(state);
-        if (state.Level < JournalMachine.EighthLevel || receipts._erasedUpTo <= receipts._floor)
-            return;
-        receipts.RaiseFloor(state, receipts._erasedUpTo);
-        receipts.SaveTo(state);
+        if (receipts._erasedUpTo > receipts._floor)
+        {
+            receipts.RaiseFloor(state, receipts._erasedUpTo);
+            receipts.SaveTo(state);
+        }
+
+        return receipts.EraseEarlyCalls(state) || EraseRepliesOfErasures(state);
     }
 
     public bool MayHaveForgotten(RequestId id) => !id.IsToken && id.Time < _floor;
 
-    public void Add(EntitySpace space, RequestId id, byte[] answer)
+    /// <param name="erasure">See <see cref="EntityCommit.Erasure"/>.</param>
+    public void Add(EntitySpace space, RequestId id, byte[] answer, long erasure)
     {
         var key = KeyOf(space, id);
-        space.Journal.State.Put(key, answer);
         if (!id.IsToken)
+        {
+            space.Journal.State.Put(key, answer);
+            _latestCall = Math.Max(_latestCall, id.Time);
             return;
-        space.Journal.State.Put([.. AgeKey(space.WallTime), .. key], []);
-        _oldestToken = Math.Min(_oldestToken, space.WallTime);
+        }
+
+        AddWithAge(space, key, answer);
+        if (erasure > 0)
+            AddWithAge(space, ErasingKey(key), Cells.BytesOf(erasure));
     }
 
     /// <summary>Ends a command with commits.</summary>
-    public void Expire(ApplyContext context)
+    public void Expire(ApplyContext context, bool hasErasure)
     {
         _lastCommit = context.WallTime;
+        if (hasErasure)
+        {
+            _erasedUpTo = _lastCommit + 1;
+            _earlyFrom = 0;
+            _earlyTo = _latestCall + 1;
+        }
+
         var retention = Math.Min(CallRetentionMs, context.TokenRetentionMs);
         var step = retention / Steps;
         if (_lastCommit - retention - step > _floor)
@@ -107,9 +149,48 @@ internal sealed class Receipts
 
     private static byte[] AgeKey(long time) => EntitySpace.SharedKey(EntityRow.TokenAge, Cells.BytesOf(time));
 
+    private static byte[] CallKey(long time) => EntitySpace.SharedKey(EntityRow.Receipt, Cells.BytesOf(time));
+
+    private static byte[] ErasingKey(byte[] receipt) => EntitySpace.SharedKey(EntityRow.ErasingReply, receipt);
+
+    private static bool EraseRepliesOfErasures(IStateSpace state)
+    {
+        var first = ErasingKey(receipt: []);
+        var rows = state.Scan(first, EntitySpace.SharedKey(EntityRow.ErasingReply + 1)).Take(JournalMachine.MaxSteps).ToList();
+        foreach (var (key, _) in rows)
+        {
+            state.Delete(key);
+            if (state.Get(key[first.Length..]) is not null)
+                state.Put(key[first.Length..], Erased);
+        }
+
+        return rows.Count == JournalMachine.MaxSteps;
+    }
+
+    private bool EraseEarlyCalls(IStateSpace state)
+    {
+        var from = Math.Max(_floor, _earlyFrom);
+        if (from >= _earlyTo)
+            return false;
+        var rows = state.Scan(CallKey(from), CallKey(_earlyTo)).Where(row => !row.Value.SequenceEqual(Erased));
+        var keys = rows.Select(row => row.Key).Take(JournalMachine.MaxSteps).ToList();
+        keys.ForEach(key => state.Put(key, Erased));
+        var hasMore = keys.Count == JournalMachine.MaxSteps;
+        _earlyFrom = hasMore ? JournalKeys.NumberOf(keys[^1].AsSpan(0, CallKey(from).Length)) : _earlyTo;
+        SaveTo(state);
+        return hasMore;
+    }
+
+    private void AddWithAge(EntitySpace space, byte[] key, byte[] value)
+    {
+        space.Journal.State.Put(key, value);
+        space.Journal.State.Put([.. AgeKey(space.WallTime), .. key], []);
+        _oldestToken = Math.Min(_oldestToken, space.WallTime);
+    }
+
     private void RaiseFloor(IStateSpace state, long floor)
     {
-        state.DeleteRange(EntitySpace.SharedKey(EntityRow.Receipt), EntitySpace.SharedKey(EntityRow.Receipt, Cells.BytesOf(floor)));
+        state.DeleteRange(EntitySpace.SharedKey(EntityRow.Receipt), CallKey(floor));
         _floor = floor;
     }
 
@@ -128,11 +209,18 @@ internal sealed class Receipts
 
     private void SaveTo(IStateSpace state)
     {
-        var writer = new ByteWriter(32);
+        var writer = new ByteWriter(56);
         writer.Int64(_floor);
         writer.Int64(_lastCommit);
         writer.Int64(_erasedUpTo);
         writer.Int64(_oldestToken);
+        if (state.Level >= JournalMachine.NinthLevel)
+        {
+            writer.Int64(_latestCall);
+            writer.Int64(_earlyFrom);
+            writer.Int64(_earlyTo);
+        }
+
         state.Put(ExpiryKey, writer.ToArray());
     }
 }

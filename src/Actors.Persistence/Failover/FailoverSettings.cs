@@ -48,6 +48,7 @@ internal static class FailoverSettings
             Set(Identification, "200ms");
         builder.AddHocon($"{Delivery} = 2 d", HoconAddMode.Append);     // after that, a partition without a quorum ends in quarantines
         NodeRole.Add(builder, AkkaMembers.Role);
+        NodeRole.Add(builder, Members.ErasureRoles.Known);
         if (Reconnects.Use.IsComplete)
             NodeRole.Add(builder, ReconnectStrategy.Role);
 

@@ -199,9 +199,9 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
             var described = record;
             if (kind is RecordKind.Event)
             {
-                var (ticks, _, manifest) = PayloadCodec.ReadEventHeader(ref reader);
+                var (ticks, writer, manifest) = PayloadCodec.ReadEventHeader(ref reader);
                 DateTime? time = ticks >= 0 && ticks <= DateTime.MaxValue.Ticks ? new DateTime(ticks, DateTimeKind.Utc) : null;
-                described = record with { Time = time, AdapterManifest = manifest };
+                described = record with { Time = time, AdapterManifest = manifest, Context = PayloadCodec.SplitWriter(writer).Context };
             }
 
             var (serializer, type) = PayloadCodec.ReadPayloadHeader(ref reader);

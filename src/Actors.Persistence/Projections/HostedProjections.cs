@@ -3,7 +3,9 @@ using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Actors.Hosting.Projections;
 using Actors.Membership;
+using Actors.Persistence.Members;
 using Actors.Replication;
+using Actors.Replication.Operations;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.DependencyInjection;
@@ -59,7 +61,7 @@ internal sealed class HostedProjections(ExtendedActorSystem system) : IExtension
             FindJournal = journals.DataOf(source.Plugin).FindAsync,
             KeepsDeletedEventsFor = plugins.KeepsDeletedEventsFor(source.Plugin),
             NewsOf = journals.NewsOf,
-            Decode = new EventDecoder(system, source.Plugin).Decode,
+            Decode = (projection as IEntityProjection)?.DecoderIn(system, source) ?? PlainDecoder(name, source),
             SkipObstacle = unreadable => SkipGuard.Obstacle(system, unreadable.TypeName),
             Time = _host.Node.Time,
             Random = Random.Shared,
@@ -72,6 +74,15 @@ internal sealed class HostedProjections(ExtendedActorSystem system) : IExtension
         _host.Projections?.Add(name);
         ProjectionMeter.Observe(worker, journals.Jobs.Stopping);
         NodeLifecycle.Of(system).OnStop(NodeStage.Active, $"projection-{name}", worker.LeaveAsync);
+    }
+
+    // In a roll-out, the next version of the projection must hear of an erasure. So the slice waits, and moves to another node.
+    private DecodeEvent PlainDecoder(string name, Source source)
+    {
+        var decoder = new EventDecoder(system, source.Plugin);
+        return (stored, content, offset) => ErasureMark.Is(content) && ErasureRoles.FindReader(system, name) is { } reader
+            ? throw new OperationFailedException(Outcome.Unavailable, $"this node would pass over an erasure, which {reader} asks for")
+            : decoder.Decode(stored, content, offset);
     }
 
     private IReplicatedGroup FindOrAdd<T>(GroupId id) => _host.Node.DescriptorOf(id)?.MachineType switch

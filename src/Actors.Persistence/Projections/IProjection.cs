@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using Actors.Replication;
 using Actors.Typed;
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence.Query;
 
@@ -15,6 +16,13 @@ public interface IProjection
     internal IProjectionTarget TargetIn(IReplicatedGroup group);
 }
 
+/// <summary>A projection that gets the events of one class of entities, and hears of their erasures.</summary>
+public interface IEntityProjection : IProjection
+{
+    /// <exception cref="ConfigurationException">The source does not have all events of that class.</exception>
+    internal DecodeEvent DecoderIn(ExtendedActorSystem system, Source source);
+}
+
 /// <summary>Lets a <see cref="StateMachine{TCommand, TReply}"/> get a command for each event, exactly once.</summary>
 [SuppressMessage("Design", "CA1033:Interface methods should be callable by child types", Justification = "The method is internal.")]
 public interface IProjection<TCommand> : IProjection where TCommand : class
@@ -23,9 +31,7 @@ public interface IProjection<TCommand> : IProjection where TCommand : class
     /// <remarks>An event's commands must fit into <c>max-command-bytes</c>. Those of a batch share one <c>Context.Index</c>.</remarks>
     TCommand? CommandOf(EventEnvelope envelope);
 
-    IProjectionTarget IProjection.TargetIn(IReplicatedGroup group) => this is ITakesCommands<TCommand> machine
-        ? new MachineTarget(new OffsetsInGroup(group), envelope => CommandOf(envelope) is { } command ? machine.Encode(command) : null)
-        : throw new ConfigurationException($"the projection {GetType().Name} must be a StateMachine<{typeof(TCommand).Name}, TReply>");
+    IProjectionTarget IProjection.TargetIn(IReplicatedGroup group) => MachineTarget.Of(this, group, CommandOf);
 }
 
 /// <summary>Changes an SQL database exactly once for each event. The offset is in its table <c>actors_projections</c>.</summary>

@@ -1,14 +1,18 @@
 using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Membership;
+using Actors.Persistence.Members;
 using Actors.Replication;
 using Akka.Configuration;
+using Akka.Hosting;
 
 namespace Actors.Persistence.Projections;
 
 /// <summary>Runs a projection once in the cluster.</summary>
 internal sealed class ProjectionFeature<T> : NodeFeature where T : class, IProjection
 {
+    private readonly string _name;
+
     public ProjectionFeature(string name, Source source, ProjectionSettings? settings)
     {
         if (!Name.IsValid(name) || name is "projections" or "leases" or PluginSettings.FirstGroup || ReservedGroups.Contains(new(name)))
@@ -18,6 +22,7 @@ internal sealed class ProjectionFeature<T> : NodeFeature where T : class, IProje
                 + $"or digit. 'projections', 'leases', '{PluginSettings.FirstGroup}' and '{ReservedGroups.Prefix}*' are taken");
         }
 
+        _name = name;
         settings = (settings ?? new ProjectionSettings()).Validated(name);
         var control = GroupOf<ProjectionControl>(ProjectionControl.Group.Value);
         InjectedGroups = typeof(T).IsAssignableTo(typeof(IStateMachine)) ? [control, GroupOf<T>(name)] : [control];
@@ -30,6 +35,12 @@ internal sealed class ProjectionFeature<T> : NodeFeature where T : class, IProje
 
     public override IEnumerable<FeatureCheck> HealthChecks =>
         [new("projections", (system, stop) => ProjectionHealth.CheckAsync(system.GetProjections(), stop))];
+
+    public override void Configure(AkkaConfigurationBuilder akka)
+    {
+        if (typeof(T).IsAssignableTo(typeof(IEntityProjection)))
+            NodeRole.Add(akka, ErasureRoles.OfProjection(_name));
+    }
 
     private static FeatureGroup GroupOf<TMachine>(string name) where TMachine : class => new(
         name,

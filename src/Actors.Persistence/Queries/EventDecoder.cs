@@ -14,9 +14,11 @@ internal sealed class EventDecoder(ExtendedActorSystem system, string plugin)
     private readonly EventAdapters _adapters =
         Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(ImportFeature.OwnerOfAdapters(system, plugin));
 
-    /// <summary>An adapter may drop the event, or make several of it.</summary>
+    /// <summary>An adapter may drop the event, or make several of it. The mark of an erasure is no event.</summary>
     public IReadOnlyList<EventEnvelope> Decode(StoredEvent stored, ReadOnlyMemory<byte> content, Offset offset)
     {
+        if (ErasureMark.Is(content))
+            return [];
         var persistent = _codec.Decode(stored, content);
         var adapted = _adapters.Get(persistent.Payload.GetType()).FromJournal(persistent.Payload, persistent.Manifest).Events;
         return [.. adapted.Select(_upgrades.ToNewest).Select(item =>

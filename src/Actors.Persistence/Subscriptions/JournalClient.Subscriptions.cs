@@ -49,7 +49,7 @@ internal sealed partial class JournalClient
         return await TryQueryAsync(query).ConfigureAwait(false) is { Span: [1] };
     }
 
-    /// <summary>As <see cref="ReadAllAsync"/>, with the deleted events that are kept for a subscriber.</summary>
+    /// <summary>As <see cref="ReadAllAsync"/>, with the marks of erasures, and the deleted events that are kept for a subscriber.</summary>
     public async Task<SlicePage> ReadSliceAsync(Subscriber subscriber, string tag, long after, long to)
     {
         if (subscriber.Generation > 0)
@@ -59,11 +59,12 @@ internal sealed partial class JournalClient
             query.Text(tag);
             query.Int64(after);
             query.Int64(to);
+            query.Bool(true);       // with the marks of erasures
             if (await TryQueryAsync(query).ConfigureAwait(false) is { } answer)
                 return ReadSlicePage(answer);
         }
 
-        var (events, last, seen) = await ReadAllAsync(tag, after, to, subscriber.Slice).ConfigureAwait(false);
+        var (events, last, seen) = await ReadAllAsync(tag, after, to, subscriber.Slice, withErasures: true).ConfigureAwait(false);
         return new SlicePage(events, last, seen, MissesEvents: false);
     }
 

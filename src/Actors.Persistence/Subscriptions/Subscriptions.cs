@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Wire;
@@ -21,6 +22,7 @@ internal sealed class Subscriptions
     private const int MaxRemovals = 1_000;
     private const int MaxCopiedBytes = 1 << 20;
 
+    private readonly ApplyContext _context;
     private readonly IStateSpace _state;
     private readonly List<Subscription> _all;
     private readonly long _offset;
@@ -30,6 +32,7 @@ internal sealed class Subscriptions
     /// <param name="isRestored">True when the row has just come from a backup.</param>
     public Subscriptions(ApplyContext context, bool isRestored = false)
     {
+        _context = context;
         _state = context.State;
         var (all, savedAt, offset) = Read(_state);
         var logTime = context.Timestamp.ToUnixTimeMilliseconds();
@@ -51,13 +54,16 @@ internal sealed class Subscriptions
     public static bool IsAtRest(Subscriber subscriber, IStateReader state) =>
         In(state).Exists(each => each.Subscriber == subscriber && each.RenewedAt == Subscription.AtRest);
 
-    /// <summary>Begins or renews a subscription. Returns true when there may be more committed events to remove.</summary>
+    /// <summary>Begins or renews a subscription. Returns true when there may be more events to remove.</summary>
     public bool Subscribe(ref ByteReader reader)
     {
         var (subscriber, tag, keepsFor, committed) = (Subscriber.Read(ref reader), reader.Text(), reader.Int64(), reader.Int64());
         var own = _all.Find(each => each.Subscriber == subscriber);
         if (own is null)
         {
+            // A rebuild must not get the events that an unfinished erasure has left.
+            if (new Erasures(_context).TryContinue())
+                return true;
             own = new Subscription(1 + _all.Select(each => each.Id).DefaultIfEmpty().Max(), subscriber, tag);
             _all.Add(own);
         }

@@ -36,7 +36,11 @@ internal sealed class EffectOutbox(MachineCall call)
 
     public byte[] FirstValue => _waiting.Get(Cells.BytesOf(FirstPosition))!;
 
-    public EffectNote? FirstNote => call.State.Get(RowKeys.EffectNote(FirstPosition)) is { } note ? EffectNote.Decode(note) : null;
+    public EffectNote? FirstNote => NoteAt(FirstPosition);
+
+    /// <summary>Each effect in its order, with the application's own key.</summary>
+    public IEnumerable<(byte[] Value, string? Key)> Waiting =>
+        _waiting.From(Cells.BytesOf(FirstPosition)).Select(item => (item.Value, NoteAt(Cells.NumberIn(item.Key))?.Key));
 
     public bool IsFirstErased => FirstPosition <= _erased.Count;
 
@@ -150,6 +154,8 @@ internal sealed class EffectOutbox(MachineCall call)
         _attempts.Count++;
         return [1, .. effect];
     }
+
+    private EffectNote? NoteAt(long position) => call.State.Get(RowKeys.EffectNote(position)) is { } note ? EffectNote.Decode(note) : null;
 }
 
 /// <summary>The number of an effect, and how often it has been claimed.</summary>

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Actors.Durable;
 using Actors.Replication;
@@ -36,6 +37,15 @@ public abstract class DurableEntity
     /// <summary>The time of the request. In the handler of a timer, it is never before the timer's time.</summary>
     protected DateTimeOffset WallTime => TurnFor().WallTime;
 
+    /// <summary>Who has asked. A message, a timer, a return and a result have the context of the request that has caused them.</summary>
+    protected CallerContext Context => TurnFor().Context;
+
+    /// <summary>The services of a scope that ends with this handler. Those of the constructor last as long as the object.</summary>
+    protected IServiceProvider HandlerServices => TurnFor().HandlerServices();
+
+    /// <summary>Cancelled after the <see cref="HandlerTimeout"/>, and when the handler has ended.</summary>
+    protected CancellationToken HandlerCancellation => TurnFor().HandlerCancellation();
+
     /// <param name="logStray">Takes what happens after a handler has ended, and so reaches no caller.</param>
     internal void Attach(string id, Action<string, Exception>? logStray = null)
     {
@@ -67,6 +77,16 @@ public abstract class DurableEntity
     private protected abstract void ApplyToState(object change);
 
     private protected EntityTurn TurnFor([CallerMemberName] string method = "") => EntityTurn.Of(this, method);
+
+    /// <summary>Refuses the request, so that nothing of it is stored. It always throws, and may also follow a <c>throw</c>.</summary>
+    /// <param name="reason">The caller gets it, or the sender of a message.</param>
+    /// <exception cref="CommandRejectedException">Always.</exception>
+    [DoesNotReturn]
+    protected static Exception Refuse(string reason) => throw new CommandRejectedException(reason);
+
+    /// <summary>Removes all events so far, the snapshots, the timers and the stored replies. The state is the initial one at once.</summary>
+    /// <remarks>Messages and effects are still delivered, but their returns and results are dropped. A later event or timer stays.</remarks>
+    protected void Erase() => TurnFor().Erase();
 
     /// <summary>Applies an event to the state now, and stores it with the request. Akka's <c>Tagged</c> gives it tags.</summary>
     protected void Record(object change) => TurnFor().Record(change);
@@ -103,7 +123,16 @@ public abstract class DurableEntity
     protected void Cancel(string name) => TurnFor().Cancel(name);
 
     /// <summary>Called as a handler when the target has refused a message. Undo the sender's part here.</summary>
+    /// <param name="message">The message, after its upgrades.</param>
+    /// <param name="reason">The target's reason.</param>
     /// <exception cref="CommandRejectedException">Parks the return for an operator. That is the default.</exception>
-    protected virtual void OnReturned(ReturnedMessage message) =>
-        throw new CommandRejectedException($"{GetType().Name} does not override {nameof(OnReturned)}, and has got: {message?.Reason}");
+    protected virtual void OnReturned(object message, string reason) =>
+        Refuse($"{GetType().Name} does not override {nameof(OnReturned)}, and has got: {reason}");
+
+    /// <summary>Override this one instead to learn the target too. The default calls the other overload.</summary>
+    protected virtual void OnReturned(ReturnedMessage message)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        OnReturned(TurnFor().Upgrades.ToNewest(message.Read<object>()), message.Reason);
+    }
 }

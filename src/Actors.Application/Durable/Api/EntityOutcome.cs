@@ -20,9 +20,17 @@ public sealed class EntityOutcome : ITurnOutput
     private readonly List<string> _cancelled = [];
     private readonly List<object> _effects = [];
     private readonly Action<object> _onRecord;
+    private readonly Action _onErase;
 
     /// <param name="onRecord">Sees each event before <c>Apply</c> does.</param>
-    internal EntityOutcome(Action<object> onRecord) => _onRecord = onRecord;
+    internal EntityOutcome(Action<object> onRecord, Action onErase)
+    {
+        _onRecord = onRecord;
+        _onErase = onErase;
+    }
+
+    /// <summary>True when the handler has called <c>Erase</c>. The events and timers are then those after that call.</summary>
+    public bool IsErased { get; private set; }
 
     /// <summary>Null for a handler without a reply.</summary>
     public object? Reply { get; internal set; }
@@ -46,6 +54,14 @@ public sealed class EntityOutcome : ITurnOutput
     {
         _events.Add(EntityTurn.Untagged(change));
         _onRecord(_events[^1]);
+    }
+
+    void ITurnOutput.Erase()
+    {
+        IsErased = true;
+        _events.Clear();
+        _timers.Clear();
+        _onErase();
     }
 
     void ITurnOutput.Send(SentMessage message) => _messages.Add(message);

@@ -47,6 +47,12 @@ public sealed class EntityTest<TState> where TState : notnull
     /// <summary>The time that the handlers see. It stands still.</summary>
     public DateTimeOffset WallTime { get; set; } = DateTimeOffset.UtcNow;
 
+    /// <summary>The context that the handlers see.</summary>
+    public CallerContext Context { get; set; } = CallerContext.Empty;
+
+    /// <summary>Each handler that uses <c>HandlerServices</c> gets a scope of these.</summary>
+    public IServiceProvider? Services { get; set; }
+
     private Upgrades Upgrades => _declared.Upgrades;
 
     /// <summary>Upgrades old events and messages, as a host does.</summary>
@@ -84,24 +90,34 @@ public sealed class EntityTest<TState> where TState : notnull
     {
         ArgumentNullException.ThrowIfNull(request);
         List<object> events = [];
-        var outcome = new EntityOutcome(change => events.Add(CopyOf(change)));
+        var outcome = new EntityOutcome(change => events.Add(CopyOf(change)), onErase: events.Clear);
         try
         {
-            var turn = new EntityTurn(_entity, outcome, Upgrades) { WallTime = WallTime, Mutations = _mutations };
+            var turn = new EntityTurn(_entity, outcome, Upgrades)
+            {
+                WallTime = WallTime,
+                Context = Context,
+                Services = Services,
+                Mutations = _mutations,
+            };
             outcome.Reply = await turn.RunAsync(_class.Accept(request, Upgrades)).ConfigureAwait(false);
             _shared.RequireUnchanged();
             events.ForEach(AddToChecks);
-            if (events.Count > 0 && _replays.TakeTurn())
+            if (events.Count > 0 && !outcome.IsErased && _replays.TakeTurn())
                 _replays.RequireSameState(_entity, new DeepCopy(_class.Fields).OfEntity(_unused));
         }
         catch (Exception)
         {
             _shared.RequireUnchanged();
-            Undo();
+            Replay();
             throw;
         }
 
+        if (outcome.IsErased)
+            _history.Clear();
         _history.AddRange(events);
+        if (outcome.IsErased)
+            Replay();       // as in a host, the fields that Apply changes begin again too
         return outcome;
     }
 
@@ -133,7 +149,7 @@ public sealed class EntityTest<TState> where TState : notnull
     private void AddToChecks(object change) => _replays.Add(() => [Upgrades.ToNewest(CopyOf(change))]);
 
     // The other fields stay as they are, because the test may have set them.
-    private void Undo()
+    private void Replay()
     {
         if (_entity.FieldChangedByApply is null)
         {

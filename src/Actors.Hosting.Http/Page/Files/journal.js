@@ -3,6 +3,7 @@
 import { showActor } from "./actor.js";
 import { send } from "./api.js";
 import { html, keyed, say, set } from "./dom.js";
+import { showEntities } from "./entities.js";
 import { element, PagedTable } from "./paged.js";
 import { count } from "./words.js";
 
@@ -51,6 +52,7 @@ async function loadJournals() {
     keyed(choice, names, String, (/** @type {string} */ name) => html("option", {}, name), () => {});
     if (names.length > 0)
       loadIds();
+    await showEntities(names);
   } catch (error) {
     groups = "";            // the next event of the node asks again
     ids.fail(error);

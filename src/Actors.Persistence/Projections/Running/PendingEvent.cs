@@ -69,7 +69,7 @@ internal sealed class PendingEvent(StoredEvent stored, ReadOnlyMemory<byte> cont
         try
         {
             var reader = new ByteReader(content);
-            var writer = PayloadCodec.ReadEventHeader(ref reader).Writer;
+            var writer = PayloadCodec.SplitWriter(PayloadCodec.ReadEventHeader(ref reader).Writer).Writer;
             var (serializer, manifest) = PayloadCodec.ReadPayloadHeader(ref reader);
             return (writer, serializer == NamedTypeSerializer.Id ? manifest : null);
         }

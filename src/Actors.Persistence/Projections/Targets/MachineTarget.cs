@@ -2,6 +2,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Typed;
 using Actors.Wire;
+using Akka.Configuration;
 using Akka.Persistence.Query;
 
 namespace Actors.Persistence.Projections;
@@ -19,6 +20,15 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
     private const int WholeBatchesPerTry = 100;
 
     private int _wholeBatchesLeft;
+
+    /// <exception cref="ConfigurationException">The projection is no state machine for such commands.</exception>
+    public static MachineTarget Of<TCommand>(IProjection projection, IReplicatedGroup group, Func<EventEnvelope, TCommand?> commandOf)
+        where TCommand : class
+    {
+        var machine = projection as ITakesCommands<TCommand> ?? throw new ConfigurationException(
+            $"the projection {projection.GetType().Name} must be a StateMachine<{typeof(TCommand).Name}, TReply>");
+        return new(new OffsetsInGroup(group), envelope => commandOf(envelope) is { } command ? machine.Encode(command) : null);
+    }
 
     public Task<string> OpenAsync(SliceFence fence, CancellationToken stop) => offsets.OpenAsync(fence);
 

@@ -10,6 +10,11 @@ namespace Actors.Clustering;
 /// <summary>An operator's requests about the backlog of a group, or of all shards of a keyspace.</summary>
 internal sealed class BacklogReviews(ILocalGroups node, LocalRoot? local, string name, BacklogList list)
 {
+    /// <summary>In a journal, chooses the items of one entity by its persistence id.</summary>
+    public string? Entity { get; init; }
+
+    private string? EntityTarget => Entity is null ? null : BacklogReview.OfEntity + Entity;
+
     public async Task<IReadOnlyList<BacklogItem>> ListAsync(int limit, CancellationToken cancellation)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
@@ -17,7 +22,8 @@ internal sealed class BacklogReviews(ILocalGroups node, LocalRoot? local, string
         await foreach (var (group, part) in PartsAsync(needsNewest: false, cancellation).ConfigureAwait(false))
         {
             var enough = (long)items.Count + limit;
-            await foreach (var page in PagesAsync(group, new(part, null, "", []), cancellation).ConfigureAwait(false))
+            var review = new BacklogReview(part, Step: null, Id: "", From: []) { Target = EntityTarget };
+            await foreach (var page in PagesAsync(group, review, cancellation).ConfigureAwait(false))
             {
                 items.AddRange(page.Items);
                 if (items.Count >= enough)
@@ -34,10 +40,10 @@ internal sealed class BacklogReviews(ILocalGroups node, LocalRoot? local, string
     /// <param name="target">Chooses the messages to this group or keyspace.</param>
     public async Task<long> ChangeAsync(StepKind step, string? id, string? target, CancellationToken cancellation)
     {
-        var isForAll = id is null && target is null;
+        var isForAll = id is null && target is null && Entity is null;
         if (list is BacklogList.Messages or BacklogList.Timers && (step is StepKind.Run || isForAll))
             throw GroupOperator.Refused("messages and timers run by themselves: choose paused or parked items, or drop by id or target");
-        if (target is not null && list is BacklogList.Timers or BacklogList.Effects)
+        if ((target is not null || step is StepKind.Recall) && list is BacklogList.Timers or BacklogList.Effects)
             throw GroupOperator.Refused("only messages have a target: choose the list messages, parked or paused");
         if (target is not null && !Name.IsValid(target))
             throw GroupOperator.Refused("the target is no name of a group or keyspace: copy it from the list");
@@ -46,7 +52,7 @@ internal sealed class BacklogReviews(ILocalGroups node, LocalRoot? local, string
         var (changed, refusal) = (0L, "");
         await foreach (var (group, part) in PartsAsync(needsNewest: target is not null, cancellation).ConfigureAwait(false))
         {
-            var review = new BacklogReview(part, step, id ?? "", []) { Target = target };
+            var review = new BacklogReview(part, step, id ?? "", []) { Target = target ?? EntityTarget };
             await foreach (var page in PagesAsync(group, review, cancellation).ConfigureAwait(false))
                 (changed, refusal) = (changed + page.Changed, page.Refusal.Length > 0 ? page.Refusal : refusal);
             if (id is not null && changed > 0)

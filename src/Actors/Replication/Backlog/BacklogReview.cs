@@ -9,6 +9,9 @@ namespace Actors.Replication.Backlog;
 /// <param name="From">Empty for the first page.</param>
 internal sealed record BacklogReview(BacklogList List, StepKind? Step, string Id, byte[] From)
 {
+    /// <summary>A target that begins with this has the persistence id of one entity after it. No name has this character.</summary>
+    public const char OfEntity = '=';
+
     /// <summary>An earlier program refuses a step with this flag. It would overlook the target, and drop the whole list.</summary>
     private const byte HasTarget = 128;
 

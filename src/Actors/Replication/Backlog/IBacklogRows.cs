@@ -58,6 +58,9 @@ internal interface IBacklogRows
     /// <summary>The group or keyspace for which a message waits. Null for each other row, also for a parked return.</summary>
     string? TargetOf(byte[] key, IStateReader state) => null;
 
+    /// <summary>True when an operator's <see cref="BacklogReview.Target"/> chooses this row.</summary>
+    bool IsChosenBy(string target, byte[] key, IStateReader state) => target == TargetOf(key, state);
+
     /// <summary>Null when no message waits under this key any more, and no channel is idle.</summary>
     Envelope? EnvelopeOf(byte[] key, IStateReader state) => null;
 

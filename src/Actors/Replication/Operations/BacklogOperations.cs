@@ -75,7 +75,7 @@ internal sealed class BacklogOperations(
                 continue;
             var id = BacklogReview.IdOf([.. row, .. backlog.Rows.IdentityOf(row, space)]);
             var isOtherItem = review.Id.Length > 0 && review.Id != id;
-            if (isOtherItem || (review.Target is not null && review.Target != backlog.Rows.TargetOf(row, space)))
+            if (isOtherItem || (review.Target is not null && !backlog.Rows.IsChosenBy(review.Target, row, space)))
                 continue;
             if (review.Step is { } step)
             {

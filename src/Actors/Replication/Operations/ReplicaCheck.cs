@@ -63,6 +63,9 @@ public sealed class OperationFailedException : Exception
     /// <summary>See <see cref="GroupReply.MayBeUndone"/>.</summary>
     public bool MayBeUndone => Tokens.IsInDoubt(Outcome, Message);
 
+    /// <summary>True when the request has run before, and its entity has erased the reply. It does not run again.</summary>
+    public bool IsErased { get; internal init; }
+
     /// <summary>True when the caller must ask for something else. No group has refused the request.</summary>
     internal bool IsMisuse { get; init; }
 

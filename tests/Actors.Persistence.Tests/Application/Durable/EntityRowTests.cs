@@ -101,6 +101,43 @@ public sealed class EntityRowTests
         Assert.False(HasSecret());
     }
 
+    [Theory]
+    [InlineData("purge")]
+    [InlineData("new subscription")]
+    [InlineData("expiry")]
+    public async Task An_erasure_whose_entity_has_died_is_finished_by_the_next(string chance)
+    {
+        _group.RaiseLevel(JournalMachine.NinthLevel);
+        (ReadOnlyMemory<byte>, IReadOnlyList<string>) secret = ("secret"u8.ToArray(), []);
+        for (var number = 1; number <= 5_000; number += 500)
+            await Journal.WriteAsync("a", number, [.. Enumerable.Repeat(secret, 500)]);
+        await CommitAsync(RequestId.OfToken("one"u8));
+        var start = await Journal.Entities.ReadStartAsync("a");
+        var mark = new ByteWriter();
+        await Journal.AddEventsAsync(mark, [(ErasureMark.Create(timestamp: 1), [])]);
+        var erasure = new EntityCommit { PersistenceId = "a"u8.ToArray(), Head = start.Head, Highest = start.Highest, Events = mark.Memory };
+        erasure.FirstEvent = start.Highest + 1;
+        erasure.Erasure = start.Highest + 1;
+        await Journal.Entities.CommitAsync("a", erasure);
+        Assert.True((await Journal.Entities.ReadStartAsync("a")).IsErasing);
+
+        await (chance switch
+        {
+            "purge" => Task.Run(Purge),
+            "expiry" => Journal.ExpireKeptEventsAsync(TimeSpan.Zero),
+            _ => Journal.SubscribeAsync(new Subscriber("p", Generation: 1, Slice: default), tag: "", TimeSpan.FromHours(1), committed: 0),
+        });
+
+        Assert.False(HasSecret());
+        Assert.False((await Journal.Entities.ReadStartAsync("a")).IsErasing);
+
+        void Purge()
+        {
+            for (var step = default(PurgeStep); step.Point is null;)
+                step = PurgeStep.Decode(_group.Operate(Operation.Purge(step.Next)).EnsureSuccess().Payload);
+        }
+    }
+
     [Fact]
     public void Any_bytes_are_a_message_of_an_entity_or_are_refused_as_malformed() => Gen.Byte[0, 60].Array.Sample(bytes =>
     {

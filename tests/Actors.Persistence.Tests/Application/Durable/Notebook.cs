@@ -32,6 +32,8 @@ internal sealed class Knobs
 
     public bool IsAway { get; set; }
 
+    public CallerContext? EffectContext { get; set; }
+
     public int Applied => _applied;
 
     public ConcurrentQueue<object> Seen { get; } = [];
@@ -94,6 +96,16 @@ internal class Notebook(Knobs knobs, IServiceProvider services) : Entity<Notes, 
         {
             case ["record", var text]: Record(new Jotted(text)); break;
             case ["tag", var text]: Record(new Tagged(new Jotted(text), ["tagged"])); break;
+            case ["erase"]: Erase(); break;
+            case ["refuse", var reason]: Refuse(reason); break;
+            case ["who", var text]: Record(new Jotted($"{text}:{Context["user"]}")); break;
+            case ["as", var user, var steps]:
+                using (CallerContext.Of("user", user).Enter())
+                    await HandleAsync(Inner(steps));
+                break;
+            case ["service"]: knobs.Seen.Enqueue(HandlerServices.GetRequiredService<MemoryStream>()); break;
+            case ["token"]: knobs.Seen.Enqueue(HandlerCancellation); break;
+            case ["later", var name, var steps]: Schedule(name, TimeSpan.FromDays(1), Inner(steps)); break;
             case ["unnamed"]: Record(new Unnamed("")); break;
             case ["swallow"]: Assert.Throws<FormatException>(() => Record(new Jotted("poison"))); break;
             case ["mutate"]: State.Lines.Add("mutated"); break;
@@ -171,6 +183,7 @@ internal sealed class Errands(Knobs knobs) : IEffectHandler<Errand, Script>
     public Task<Script?> HandleAsync(Effect<Errand> effect, CancellationToken cancellation)
     {
         knobs.Seen.Enqueue(effect);
+        knobs.EffectContext = CallerContext.Current;
         return effect.Attempt == 1 ? throw new IOException("down") : Task.FromResult<Script?>(new Script(effect.Value.Result));
     }
 }

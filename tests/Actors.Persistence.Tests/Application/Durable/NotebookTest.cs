@@ -62,7 +62,7 @@ public abstract class NotebookTest : IAsyncLifetime
                 all.AddEntity<TBook>("books", shards: 2).ConfigureAkka(akka => akka.AddHocon(hocon, HoconAddMode.Prepend));
                 more?.Invoke(all);
             });
-            builder.Services.AddSingleton(Knobs);
+            builder.Services.AddSingleton(Knobs).AddScoped(_ => new MemoryStream());
             if (Node is null)
                 builder.Services.AddTestNode(_store);
         });

@@ -1,0 +1,187 @@
+using System.Globalization;
+using Actors.Clustering;
+using Actors.Durable;
+using Actors.Hosting;
+using Actors.Hosting.Journals;
+using Actors.Hosting.Monitoring;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Backlog;
+using Actors.Replication.Operations;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
+
+namespace Actors.Inspection;
+
+/// <summary>Lets the HTTP API look into the entities.</summary>
+internal sealed class EntityViewFeature(ActorsBuilder declared, IServiceProvider services) : NodeFeature, IEntityViewFeature
+{
+    /// <summary>How long a request waits for a group. A person waits for the answer, and an election takes less.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    public IEntityView? ViewOf(ActorSystem system, string journal)
+    {
+        var host = EntityHost.Of(system);
+        return host.Journal.Known is { } groups && groups.Names[0] == journal
+            ? new EntityView(host, groups.Within(Timeout), declared, services)
+            : null;
+    }
+}
+
+/// <summary>Reads entities from the journal. It replays a state on an object of its own, so it also shows an entity that hangs.</summary>
+internal sealed class EntityView(EntityHost host, JournalGroups groups, ActorsBuilder declared, IServiceProvider services) : IEntityView
+{
+    private const int LastEvents = 20;
+
+    private static readonly TimeSpan RegionTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly JournalView _journal = new(groups, plugins: []);
+
+    public IReadOnlyList<string> Types => [.. declared.Durable.Keys.Order(StringComparer.Ordinal)];
+
+    public async Task<EntityList> ListAsync(string type, string prefix, string after, int limit, CancellationToken cancellation)
+    {
+        var entity = declared.Durable[type];
+        var page = await _journal.IdsAsync(entity.Ids.Prefix + prefix, after, limit, onlyWithSkipped: false, cancellation)
+            .ConfigureAwait(false);
+        var entries = page.Ids.Where(each => entity.IdIn(each.Id) is not null).Select(async each =>
+        {
+            var mayBeErased = each.Highest == each.DeletedTo + 1;
+            var isErased = mayBeErased && (await ReadStartAsync(each.Id).ConfigureAwait(false)).Erasure == each.Highest;
+            return new EntityEntry(entity.IdIn(each.Id)!, each.Highest, isErased);
+        });
+        return new EntityList(await Task.WhenAll(entries).ConfigureAwait(false), page.HasMore ? page.Ids[^1].Id : null);
+    }
+
+    public string? FlawOfId(string type, string id)
+    {
+        try
+        {
+            IdTypes.Normalize(type, declared.IdTypeByName[type], id);
+            return null;
+        }
+        catch (Exception e) when (e is ArgumentException or OperationFailedException)
+        {
+            return e.Message;
+        }
+    }
+
+    public async Task<EntityDocument?> ShowAsync(string type, string id, CancellationToken cancellation)
+    {
+        var address = AddressOf(type, id);
+        var node = FindNodeAsync(address);
+        var start = await ReadStartAsync(address.PersistenceId).ConfigureAwait(false);
+        var (waiting, remark) = await ReadWaitingAsync(address).ConfigureAwait(false);
+        if (start is { Head.Version: 0, Highest: 0, OrdinarySnapshot: < 0 } && waiting.Count == 0)
+            return null;
+
+        var from = Math.Max(1, start.Highest - LastEvents + 1);
+        List<EntityEventEntry> events = [];
+        for (long? next = from; next <= start.Highest;)
+        {
+            var page = await _journal.RecordsAsync(RecordKind.Event, address.PersistenceId, next.Value, LastEvents, cancellation)
+                .ConfigureAwait(false);
+            events.AddRange(page.Records.Where(record => record.Number <= start.Highest).Select(EntityEntries.Of));
+            next = page.Next;
+        }
+
+        var (state, failure) = await ReplayAsync(address, start).WaitAsync(cancellation).ConfigureAwait(false);
+        return new EntityDocument(type, address.Id, address.PersistenceId, address.Group, await node.ConfigureAwait(false))
+        {
+            State = EntityEntries.JsonOf(state),
+            Failure = failure,
+            Events = events,
+            Waiting = [.. waiting.Select(item => EntityEntries.Of(item, address))],
+            Remark = remark,
+        };
+    }
+
+    public async Task<IReadOnlyList<BacklogItem>> ListBacklogAsync(
+        string type, string id, BacklogList list, int limit, CancellationToken cancellation)
+    {
+        List<BacklogItem> items = [];
+        foreach (var review in await ReviewsAsync(AddressOf(type, id), list).ConfigureAwait(false))
+            items.AddRange(await review.ListAsync(limit, cancellation).ConfigureAwait(false));
+        return [.. items.OrderBy(item => item.Time).Take(limit)];
+    }
+
+    public async Task<long> ChangeBacklogAsync(string type, string id, BacklogList list, StepKind step, CancellationToken cancellation)
+    {
+        var reviews = await ReviewsAsync(AddressOf(type, id), list).ConfigureAwait(false);
+        var changes = reviews.Select(review => review.ChangeAsync(step, id: null, target: null, cancellation));
+        return (await Task.WhenAll(changes).ConfigureAwait(false)).Sum();
+    }
+
+    private EntityAddress AddressOf(string type, string id) =>
+        declared.Durable[type].AddressOf(IdTypes.Normalize(type, declared.IdTypeByName[type], id), groups);
+
+    private async Task<EntityStart> ReadStartAsync(string persistenceId)
+    {
+        var journal = await groups.ReaderAsync(persistenceId).ConfigureAwait(false);
+        return await journal.Entities.ReadStartAsync(persistenceId).ConfigureAwait(false);
+    }
+
+    private async Task<List<BacklogReviews>> ReviewsAsync(EntityAddress entity, BacklogList list)
+    {
+        foreach (var journal in groups.Unchecked)
+        {
+            if (!await journal.Entities.HasLevelAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
+                throw new OperationFailedException(Outcome.Failed, journal.Entities.NeedsNinthLevel("the backlog of one entity"));
+        }
+
+        var node = IHostedNode.Of(host.System).Node;
+        return [.. groups.Names.Select(name => new BacklogReviews(node, node.Root?.Local, name, list) { Entity = entity.PersistenceId })];
+    }
+
+    // Its messages may wait in the inboxes of all groups.
+    private async Task<(List<WaitingItem> Items, string? Remark)> ReadWaitingAsync(EntityAddress entity)
+    {
+        List<IdFormat> targets = [.. declared.Durable.Values.Select(each => each.Ids)];
+        var reads = groups.Unchecked.Select(journal => journal.Entities.ReadWaitingAsync(entity.PersistenceId, targets));
+        var lists = await Task.WhenAll(reads).ConfigureAwait(false);
+        List<WaitingItem> items = [.. lists.SelectMany(list => list ?? [])];
+        if (lists.Contains(null))
+            return (items, "a group's leader is of an earlier release, which cannot list what waits: see 'actors backlog'");
+        return (items, items.Count > WaitingItems.Limit ? $"more may wait: at most {WaitingItems.Limit + 1} of each kind are shown" : null);
+    }
+
+    /// <summary>The state as JSON, or the reason why there is none.</summary>
+    private async Task<(byte[]? State, string? Failure)> ReplayAsync(EntityAddress address, EntityStart start)
+    {
+        var hosted = declared.Durable[address.Type];
+        var journal = await groups.ReaderAsync(address.PersistenceId).ConfigureAwait(false);
+        using var factory = new EntityFactory(services, hosted.Class.Type, address.Id);
+        try
+        {
+            hosted.RequireOwnerOf(address.PersistenceId, start);
+            var entity = new EntityObject(host, hosted, factory, factory.Renew().Entity);
+            await entity.RecoverAsync(journal, address.PersistenceId, start).ConfigureAwait(false);
+            var state = host.Json.TryEncode(entity.Entity.Value);
+            return (state, state is null ? "the entity starts, but JSON cannot write its state" : null);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return (State: null, PortableReplies.MessageOf(e));
+        }
+    }
+
+    // A message to the entity would start its shard.
+    private async Task<string?> FindNodeAsync(EntityAddress entity)
+    {
+        var shard = EntityIds.ShardOf(entity.Id, declared.Shards[entity.Type]).ToString(CultureInfo.InvariantCulture);
+        var region = await ActorRegistry.For(host.System).GetAsync(declared.Durable[entity.Type].Class.Type).ConfigureAwait(false);
+        try
+        {
+            var question = new GetClusterShardingStats(RegionTimeout);
+            var stats = await region.Ask<ClusterShardingStats>(question, 2 * RegionTimeout).ConfigureAwait(false);
+            var home = stats.Regions.FirstOrDefault(each => each.Value.Stats.ContainsKey(shard) || each.Value.Failed.Contains(shard)).Key;
+            return home is null ? null : MemberNames.Of(host.System, home);
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using Actors.Durable;
+using Actors.Persistence;
+using Actors.Persistence.Projections;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Persistence.Query;
+
+namespace Actors.Projections;
+
+/// <summary>Puts a <see cref="ProjectedEvent"/> into the envelopes of one class of entities. It never reads the other events.</summary>
+internal sealed class EntityEventDecoder
+{
+    private readonly HostedClass _entity;
+    private readonly EventDecoder _events;
+
+    /// <exception cref="ConfigurationException">The projection would miss events or erasures.</exception>
+    public EntityEventDecoder(ExtendedActorSystem system, Source source, Type entity)
+    {
+        var subject = $"a projection of {entity.Name}";
+        var plugin = system.Settings.Config.GetString(EntityHost.JournalSetting);
+        _entity = EntityHost.Of(system).FindClass(entity)
+            ?? throw new ConfigurationException($"{subject} needs the entity's name: call AddEntity<{entity.Name}>(name)");
+        if (source.TagName.Length > 0)
+            throw new ConfigurationException($"{subject} cannot read {source}, because an erasure has no tag: leave the source out");
+        if (source.Plugin != plugin)
+            throw new ConfigurationException($"{subject} must read the journal of the entities: give it Source.All.In(\"{plugin}\")");
+        _events = new EventDecoder(system, plugin);
+    }
+
+    public IReadOnlyList<EventEnvelope> Decode(StoredEvent stored, ReadOnlyMemory<byte> content, Offset offset)
+    {
+        if (_entity.IdIn(stored.Id) is not { } id)
+            return [];
+        var reader = new ByteReader(content);
+        var (ticks, writer, _) = PayloadCodec.ReadEventHeader(ref reader);
+        var header = new ProjectedEvent(id, new EntityErased())
+        {
+            Number = stored.Number,
+            Time = new DateTimeOffset(ticks, TimeSpan.Zero),
+            Context = CallerContext.Parse(PayloadCodec.SplitWriter(writer).Context),
+        };
+        var changes = ErasureMark.Is(content)
+            ? [header]
+            : _events.Decode(stored, content, offset).Select(envelope => header with { Event = envelope.Event });
+        return [.. changes.Select(change => new EventEnvelope(offset, stored.Id, stored.Number, change, ticks, tags: []))];
+    }
+}

@@ -1,0 +1,79 @@
+using System.Text.Json;
+using Actors.Replication;
+using Actors.Replication.Backlog;
+using Actors.Replication.Operations;
+using Akka.Actor;
+
+namespace Actors.Hosting.Journals;
+
+/// <summary>What the HTTP API needs of Actors.Application, which is built on top of it.</summary>
+internal interface IEntityViewFeature
+{
+    /// <summary>Null unless that journal has the entities.</summary>
+    IEntityView? ViewOf(ActorSystem system, string journal);
+}
+
+/// <summary>An operator's view of the entities that a node declares. No call starts an entity.</summary>
+/// <remarks>Each call throws <see cref="OperationFailedException"/> when a group refuses it or does not answer.</remarks>
+internal interface IEntityView
+{
+    /// <summary>Their names in <c>AddEntity</c>. Each other member takes only one of these.</summary>
+    IReadOnlyList<string> Types { get; }
+
+    /// <param name="after">Empty, or <see cref="EntityList.ContinueWith"/>.</param>
+    Task<EntityList> ListAsync(string type, string prefix, string after, int limit, CancellationToken cancellation);
+
+    /// <summary>Why no entity of the type can have the id; usually null. The next calls take no such id.</summary>
+    string? FlawOfId(string type, string id);
+
+    /// <summary>Null for an id that has stored nothing.</summary>
+    Task<EntityDocument?> ShowAsync(string type, string id, CancellationToken cancellation);
+
+    /// <summary>The items that <see cref="ChangeBacklogAsync"/> would change.</summary>
+    Task<IReadOnlyList<BacklogItem>> ListBacklogAsync(string type, string id, BacklogList list, int limit, CancellationToken cancellation);
+
+    /// <summary>Changes the entity's own items of a list, and the messages to and from it. Returns their number.</summary>
+    Task<long> ChangeBacklogAsync(string type, string id, BacklogList list, StepKind step, CancellationToken cancellation);
+}
+
+/// <param name="ContinueWith">Null after the last page.</param>
+internal sealed record EntityList(IReadOnlyList<EntityEntry> Entities, string? ContinueWith);
+
+/// <param name="Erased">True when the last event is the mark of an erasure.</param>
+internal sealed record EntityEntry(string Id, long LastEvent, bool Erased);
+
+/// <summary>All that an operator sees of one entity. A value that is no JSON comes as a text, and bytes with <c>base64:</c>.</summary>
+/// <param name="Group">Its group of the journal.</param>
+/// <param name="Node">The member that has its shard; null while none has.</param>
+internal sealed record EntityDocument(string Type, string Id, string PersistenceId, string Group, string? Node)
+{
+    /// <summary>Null with a <see cref="Failure"/>.</summary>
+    public JsonElement? State { get; init; }
+
+    /// <summary>Why the entity cannot start on the node that answers; usually null.</summary>
+    public string? Failure { get; init; }
+
+    /// <summary>The last ones, the oldest first.</summary>
+    public IReadOnlyList<EntityEventEntry> Events { get; init; } = [];
+
+    public IReadOnlyList<EntityWaitingEntry> Waiting { get; init; } = [];
+
+    /// <summary>Says what <see cref="Waiting"/> lacks; usually null.</summary>
+    public string? Remark { get; init; }
+}
+
+/// <param name="Name">The declared name of its type.</param>
+internal sealed record EntityEventEntry(long Number, DateTime? Time, string Name, JsonElement? Payload, JsonElement? Context, bool Skipped);
+
+/// <summary>A timer, a message or an effect.</summary>
+/// <param name="List">Its list of the backlog, such as <c>parked</c>.</param>
+/// <param name="Id">Its id there. Empty for an effect behind the first one.</param>
+/// <param name="Time">When it was sent, or is due.</param>
+/// <param name="Subject">Such as <c>message from orders '7'</c>.</param>
+internal sealed record EntityWaitingEntry(string List, string Id, DateTimeOffset? Time, string Subject, string Name, JsonElement? Payload)
+{
+    public JsonElement? Context { get; init; }
+
+    /// <summary>Why it is parked, has failed or has come back; usually empty.</summary>
+    public string Trouble { get; init; } = "";
+}

@@ -1,0 +1,37 @@
+using Actors.Hosting.Monitoring;
+using Actors.Persistence.Failover;
+using Actors.Persistence.Monitoring;
+using Akka.Actor;
+using Akka.Cluster;
+
+namespace Actors.Persistence.Members;
+
+/// <summary>Finds the members that would mishandle an erasure. Akka's roles tell that from the moment in which a member joins.</summary>
+internal static class ErasureRoles
+{
+    /// <summary>The member knows erasures, and the contexts of messages, timers and effects.</summary>
+    public const string Known = "actors-knows-erasures";
+
+    /// <summary>The roles of the members that run entities begin with this.</summary>
+    public const string EntityPrefix = "actors-entity-";
+
+    /// <summary>The member's version of the projection asks for erasures.</summary>
+    public static string OfProjection(string name) => $"actors-erasures-{name}";
+
+    /// <summary>A member of an earlier release that runs entities or is in the roster; null for none.</summary>
+    public static string? FindOlderMember(ActorSystem system) => Find(system, static member =>
+        !member.HasRole(Known) && member.Roles.Any(role => role is AkkaMembers.Role || IsOfEntity(role)));
+
+    public static string? FindReader(ActorSystem system, string projection) =>
+        Find(system, member => member.HasRole(OfProjection(projection)));
+
+    private static bool IsOfEntity(string role) => role.StartsWith(EntityPrefix, StringComparison.Ordinal);
+
+    private static string? Find(ActorSystem system, Func<Member, bool> fits)
+    {
+        if (!MemberMonitor.IsMember(system))
+            return null;
+        var found = Cluster.Get(system).State.Members.FirstOrDefault(member => member.Status is not MemberStatus.Down && fits(member));
+        return found is null ? null : MemberNames.Of(system, found.Address);
+    }
+}

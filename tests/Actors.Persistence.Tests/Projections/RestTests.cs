@@ -17,6 +17,7 @@ public sealed class RestTests : IDisposable
 
     private static readonly NodeId[] Nodes = [new("n1"), new("n2"), new("n3")];
     private static readonly GroupId Journal = new("persistence");
+    private static readonly GroupId SecondJournal = new("persistence-2");
     private static readonly GroupId Model = new(Name);
 
     private readonly Simulation _simulation = new(seed: 1, new SimGroupOptions().Apply(new SimulationOptions()));
@@ -24,6 +25,7 @@ public sealed class RestTests : IDisposable
     private readonly Dictionary<NodeId, ProjectionWorker> _workers = [];
     private readonly HashSet<NodeId> _withoutWorker = [];
     private NodeId[] _journalNodes = Nodes;
+    private bool _hasSecondJournal;     // only the last node holds it
 
     public void Dispose() => _simulation.Dispose();
 
@@ -117,6 +119,28 @@ public sealed class RestTests : IDisposable
         Assert.All(Slices(), slice => Assert.Equal((TimeSpan.Zero, false), (slice.Lag, slice.IsLagUnknown)));
     }
 
+    [Fact]
+    public void New_events_of_one_journal_group_do_not_hide_that_another_is_cut_off()
+    {
+        var silence = TimeSpan.FromSeconds(7);
+        _hasSecondJournal = true;
+        _withoutWorker.Add(Nodes[2]);
+        Begin();
+        Run(JournalAt(_nodes[Nodes[0]]).FoundAsync(2, isSeparate: true));
+        _simulation.RunFor(silence);
+        _simulation.Network.Isolate(Nodes[2]);
+        _simulation.RunFor(silence);
+        Assert.Empty(KnownLags());
+
+        var timestamp = BitConverter.GetBytes(_nodes[Nodes[0]].Time.GetUtcNow().UtcTicks);
+        _ = JournalAt(_nodes[Nodes[0]]).WriteAsync("cart", 1, [(timestamp, [])]);
+        _simulation.RunUntil(() => KnownLags().Any(), TimeSpan.FromSeconds(2));
+
+        Assert.InRange(KnownLags().Single(), silence, 2 * silence);
+
+        IEnumerable<TimeSpan> KnownLags() => _workers.Values.SelectMany(worker => worker.Runs).Select(run => run.Lag).OfType<TimeSpan>();
+    }
+
     private IReadOnlyList<SliceStatus> Slices()
     {
         var node = _nodes[Nodes[0]];
@@ -164,6 +188,8 @@ public sealed class RestTests : IDisposable
     private void Start(SimNodeContext context)
     {
         var parts = SimParts.Of(context, Nodes) with { Disk = SimParts.DiskOf(_simulation, context) };
+        var second = Group(SecondJournal, () => new JournalMachine()) with { InitialMembers = [Nodes[2]], MinInView = 1 };
+        GroupSettings[] further = _hasSecondJournal ? [second] : [];
         var node = _nodes[context.Id] = new DiskNode(parts,
         [
             Group(Journal, () => new JournalMachine()) with
@@ -173,6 +199,7 @@ public sealed class RestTests : IDisposable
             },
             Group(Model, () => new EventCounter()),
             Group(ProjectionControl.Group, () => new ProjectionControl { Time = parts.Time }),
+            .. further,
         ]);
         var client = JournalAt(node);
         KeptEventExpiry.Start(client, TimeSpan.FromHours(1), node.Jobs, node.Time);
@@ -182,7 +209,8 @@ public sealed class RestTests : IDisposable
         if (_withoutWorker.Contains(context.Id))
             return;
 
-        var (journal, news) = (new JournalGroups([client], "groups"), new JournalNews(client, node.Jobs));
+        var clients = further.Select(group => new JournalClient(node.Connect(group.Id), node.Time, TimeSpan.FromSeconds(10)));
+        var (journal, news) = (new JournalGroups([client, .. clients], "groups"), new JournalNews(client, node.Jobs));
         var projection = new ProjectionParts
         {
             Name = Name,

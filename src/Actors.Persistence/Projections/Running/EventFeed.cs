@@ -27,16 +27,22 @@ internal sealed class EventFeed(
     private Exception? _failure;
     private long _bytes;
 
-    /// <summary>The age of the oldest event that waits. Null when there is none here, but the journal may have some.</summary>
+    /// <summary>The age of the oldest event that waits. Null when the journal may have some of an unknown age.</summary>
     public TimeSpan? Lag
     {
         get
         {
             lock (_lock)
             {
-                if (_events.Count > 0)
-                    return new TimeSpan(Math.Max(0, parts.Time.GetUtcNow().UtcTicks - _events.Min(pending => pending.Timestamp)));
-                return _failure is null && Array.TrueForAll(_endSeenAt, IsRecent) ? TimeSpan.Zero : null;
+                if (_events.Count == 0)
+                    return _failure is null && Array.TrueForAll(_endSeenAt, IsRecent) ? TimeSpan.Zero : null;
+
+                // A silent group may have events from any time since its end was seen.
+                var silent = _endSeenAt.Where((at, group) => !IsRecent(at) && _events.All(pending => pending.Group != group)).ToList();
+                if (silent.Contains(null))
+                    return null;
+                var oldest = new TimeSpan(Math.Max(0, parts.Time.GetUtcNow().UtcTicks - _events.Min(pending => pending.Timestamp)));
+                return silent.Select(at => parts.Time.GetElapsedTime(at!.Value)).Append(oldest).Max();
             }
         }
     }
@@ -141,7 +147,11 @@ internal sealed class EventFeed(
             {
                 reached[group] = one.Stored.Place;
                 Offset offset = reached is [var only] ? new Sequence(only) : new GroupOffsets(reached);
-                return new PendingEvent(one.Stored, one.Content, offset, parts.Decode) { IsReplay = plan.Replays(one.Stored, group) };
+                return new PendingEvent(one.Stored, one.Content, offset, parts.Decode)
+                {
+                    Group = group,
+                    IsReplay = plan.Replays(one.Stored, group),
+                };
             });
             events.ForEach(pending => pending.Prepare());
             Change(() =>

@@ -22,6 +22,9 @@ internal sealed class PendingEvent(StoredEvent stored, ReadOnlyMemory<byte> cont
 
     public EventId Id => new(stored.Id, stored.Number);
 
+    /// <summary>The index of its group in the journal.</summary>
+    public int Group { get; init; }
+
     /// <inheritdoc cref="SlicePlan.Replays"/>
     public bool IsReplay { get; init; }
 

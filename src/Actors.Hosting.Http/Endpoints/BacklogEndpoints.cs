@@ -26,13 +26,14 @@ internal sealed record BacklogEntry(long Messages, long Timers, long Paused, lon
         from each in status.Groups
         where each.Backlog is not null
         group each.Backlog! by each.Keyspace is null ? $"group {each.Name}" : $"keyspace {each.Keyspace}" into parts
+        let isPartial = status.Groups.Any(each => parts.Key == $"keyspace {each.Keyspace}" && !each.Members.Any(m => Roles.Leads(m.Role)))
         let paused = parts.Sum(part => part.Paused)
         let parked = parts.Sum(part => part.Parked)
         let effects = parts.Sum(part => part.Effects)
         let failing = parts.Sum(part => part.FailingEffects)
         select $"backlog of {parts.Key}: messages {parts.Sum(part => part.Messages)}, timers {parts.Sum(part => part.Timers)}, "
             + (effects > 0 ? $"effects {effects} ({failing} failing), " : "")
-            + $"age {(long)parts.Max(part => part.AgeSeconds)} s"
+            + $"age {(long)parts.Max(part => part.AgeSeconds)} s{(isPartial ? ", unknown for shards without a leader" : "")}"
             + (paused + parked > 0 ? $", paused {paused}, parked {parked}" : "")
             + (paused + parked + failing > 0 ? $"; see 'actors backlog --{parts.Key}'" : "");
 }

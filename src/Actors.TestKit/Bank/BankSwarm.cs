@@ -35,6 +35,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
 
     private readonly SimBucket _bucket = new() { ChunkBytes = 16 << 10 };
     private readonly List<BankAudit> _audits = [];
+    private readonly BacklogAges _ages;
     private readonly BankClients _clients;
     private readonly IncrementRules? _increments;
     private readonly SimPayments _payments;
@@ -55,6 +56,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
         _outboxLimit = Any([1, 4, 10_000, 10_000]);
         var increments = new IncrementRules(cluster, _bucket);
         _increments = IncrementRules.AreOn(_simulation) ? increments : null;
+        _ages = new BacklogAges(_simulation);
         cluster.Settings = DrawSettings(commit);
         var releases = _simulation.RandomFor("releases");
         var first = releases.Chance(0.5) ? AppRelease.Random : AppRelease.Everywhere;
@@ -69,7 +71,12 @@ internal sealed class BankSwarm : WholeNodeSwarm
         cluster.Started += (member, _) => Array.ForEach([BankAccount.Keyspace, Vault], name => _payments.AddTo(member.Node, name));
         _wrongClock = Any(cluster.Settings.InitialNodes);
         _simulation.Network.Arrived += OnMessage;
-        _simulation.Network.Drops = (_, message) => message is Append append && IsMuted(append);
+        _simulation.Network.Drops = (_, message) =>
+        {
+            if (message is StatusReply reply)
+                _ages.Check(reply.Status);
+            return message is Append append && IsMuted(append);
+        };
         string[] cases =
         [
             Returned, Expired, Released, StepInMove, RestoredMessage, RestoredAlone, RestoredRandom, RestoredPayment, Replaced,
@@ -115,7 +122,11 @@ internal sealed class BankSwarm : WholeNodeSwarm
             accounts = accounts with { IsSorted = true };
         var states = new StateHistory(_simulation);
         var schedule = _increments?.AddTo(new BackupPlan { Every = 2 * Duration });
-        return settings with { Keyspaces = [accounts], Parts = parts => states.Watch(SimSettings.WithPatientRoot(Scheduled(parts))) };
+        return settings with
+        {
+            Keyspaces = [accounts],
+            Parts = parts => _ages.Watch(states.Watch(SimSettings.WithPatientRoot(Scheduled(parts)))),
+        };
 
         NodeParts Scheduled(NodeParts parts) =>
             schedule is null ? parts : parts with { Backups = schedule with { To = _bucket.From(_simulation, parts.Time) } };
@@ -135,6 +146,8 @@ internal sealed class BankSwarm : WholeNodeSwarm
 
     private void Tell(FaultPlan plan)
     {
+        var wasClockAhead = plan.Events.Any(each => each is { Kind: FaultKind.ClockJump, Amount: > 0 });
+        _ages.IsOn = !wasClockAhead;
         foreach (var name in _cluster.Settings.InitialNodes)
             _cluster.Add(name.Value, _cluster.Settings.WithMachine(() => new BankAccount(_outboxLimit, _rollout.CodeOn(name), OnApplied)));
         Begin(plan);
@@ -149,7 +162,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
         }
 
         Heal();
-        Drain(wasClockAhead: plan.Events.Any(each => each is { Kind: FaultKind.ClockJump, Amount: > 0 }));
+        Drain(wasClockAhead);
         RequireNoThrow();
     }
 

@@ -33,7 +33,7 @@ internal sealed class BacklogScheduler(
     private TimeSpan _warnsAt;
 
     /// <summary>Null while nothing waits.</summary>
-    public BacklogStatus? Status => applier.Backlog is { HasItems: true } backlog ? backlog.StatusAt(environment.Clock.UtcNow) : null;
+    public BacklogStatus? Status => applier.Backlog is { HasItems: true } backlog ? backlog.StatusAt(clock.Estimate) : null;
 
     public void OnTick()
     {
@@ -122,11 +122,13 @@ internal sealed class BacklogScheduler(
 
     private void Measure(Courier courier, TimeSpan now)
     {
+        if (applier.Backlog!.CountOf(BacklogList.Messages) + applier.Backlog.CountOf(BacklogList.Effects) > 0)
+            clock.RenewEstimate();      // timers read the clocks anyway
         meter.Backlog = Status;
         _measuresAt = now + MeasureInterval;
         if (courier.RetryAt is null || now < _warnsAt)
             return;
-        var age = applier.Backlog!.AgeAt(environment.Clock.UtcNow, BacklogList.Messages, BacklogList.Timers);
+        var age = applier.Backlog.AgeAt(clock.Estimate, BacklogList.Messages, BacklogList.Timers);
         if (age < LongestSleep)
             return;
         _warnsAt = now + WarningInterval;

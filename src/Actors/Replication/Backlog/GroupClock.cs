@@ -7,18 +7,33 @@ namespace Actors.Replication.Backlog;
 internal sealed class GroupClock(
     ReplicationEnvironment environment, GroupSettings settings, Func<View?> view, Action<NodeId, ReplicationMessage> send)
 {
+    /// <summary>How long <see cref="Estimate"/> lasts without new reports.</summary>
+    private static readonly TimeSpan EstimateLife = TimeSpan.FromSeconds(30);
+
     private readonly WallClocks _clocks = new(environment.Node, environment.Clock);
     private TimeSpan? _polledAt;
     private TimeSpan _awaitsAllUntil;
+    private (long Stamp, TimeSpan At)? _known;
+
+    /// <summary>The group's time, continued from the last reports. Before the first ones, it is the time of this node.</summary>
+    public DateTimeOffset Estimate =>
+        _known is var (stamp, at) ? DateTimeOffset.FromUnixTimeMilliseconds(stamp) + (Now - at) : environment.Clock.UtcNow;
 
     private TimeSpan Now => environment.Clock.Elapsed;
+
+    /// <summary>Polls the members if <see cref="Estimate"/> needs that.</summary>
+    public void RenewEstimate()
+    {
+        if (_known is null || Now - _known.Value.At > EstimateLife)
+            _ = Read();
+    }
 
     /// <summary>Null until a majority has answered.</summary>
     public GroupTime? Read()
     {
         if (view()?.Members is not { } members)
             return null;
-        var time = _clocks.TimeOf(members);
+        var time = Combine(members);
         if (time is null)
             _awaitsAllUntil = Now + settings.ElectionTimeout;
         else if (time.Value.IsDisputed && Now < _awaitsAllUntil)
@@ -30,7 +45,20 @@ internal sealed class GroupClock(
     public void Answer(AskClock m) =>
         send(m.From, new ClockReport(m.Group, environment.Node, m.Run, m.Asked, environment.Clock.UtcNow.UtcTicks));
 
-    public void Note(ClockReport m) => _clocks.Note(m.From, m.Wall, m.Asked);
+    public void Note(ClockReport m)
+    {
+        _clocks.Note(m.From, m.Wall, m.Asked);
+        if (view()?.Members is { } members)
+            _ = Combine(members);
+    }
+
+    private GroupTime? Combine(IReadOnlyList<MemberId> members)
+    {
+        var time = _clocks.TimeOf(members);
+        if (time is { Stamp: var stamp })
+            _known = (stamp, Now);
+        return time;
+    }
 
     private void Poll(IReadOnlyList<MemberId> members, TimeSpan interval)
     {

@@ -27,7 +27,7 @@ internal static class KeysEndpoints
         if (withExpiry && (query.Has("at-least") || query.Has("max-age-ms")))
             throw new ProblemException(Problem.BadParameter("expiry", "cannot go with at-least or max-age-ms"));
         var result = withExpiry ? await group.GetWithExpiryAsync(KeyOf(context), mode)
-            : mode is ReadMode.Stale or ReadMode.Near
+            : mode is ReadMode.Stale or ReadMode.Near || atLeast > 0
             ? await group.GetRecentAsync(KeyOf(context), mode, atLeast, query.Has("max-age-ms") ? maxAge : null)
             : await group.GetAsync(KeyOf(context), mode);
         Describe(context.Response, result, mode);
@@ -157,7 +157,7 @@ internal static class KeysEndpoints
         if (result.Index > 0)
             response.Headers["Actors-Index"] = result.Index.ToString(CultureInfo.InvariantCulture);
         if (read is not null && (read is ReadMode.Stale or ReadMode.Near || result.IsLossy) && result.Outcome is Outcome.Ok)
-            response.Headers["Actors-Age-Ms"] = ((long)result.Age.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
+            response.Headers["Actors-Age-Ms"] = ((long)Math.Ceiling(result.Age.TotalMilliseconds)).ToString(CultureInfo.InvariantCulture);
     }
 
     internal static void ThrowUnlessOk(KeyValueResult result)

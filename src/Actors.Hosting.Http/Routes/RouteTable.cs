@@ -33,8 +33,8 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
         [
             new("GET", key, Right.Read, "getKey" + suffix,
                 "Reads a value. The ETag is its revision. A linearizable read replaces a stale or near answer that is too old for "
-                + "at-least or max-age-ms. In a keyspace, at-least must be the revision of a write with the same shard key. With expiry, "
-                + "the header Actors-Expires says when the key expires.",
+                + "at-least or max-age-ms. A revision that is not reached gets 409. In a keyspace, at-least must be the revision of a "
+                + "write with the same shard key. With expiry, the header Actors-Expires says when the key expires.",
                 r => KeysEndpoints.GetAsync(r.Context, r.Keys))
             {
                 Parameters = ["read", Number("at-least"), Number("max-age-ms"), .. conditions, new("expiry", "boolean")],

@@ -81,6 +81,7 @@ internal sealed class KeyspaceReader(Simulation simulation, ShardHistory history
             if (history.ChangesOf(key) is not [.., var last])
                 continue;
             var got = await _client.GetRecentAsync(Encoding.UTF8.GetBytes(key), ReadMode.Near, last.Index, timeout: ReadLimit).ConfigureAwait(false);
+            simulation.World.Require(got.Outcome is not Outcome.Failed, "True Revisions Are Accepted", $"{key}: {got.Error}");
             var isSeen = got.Outcome is not Outcome.Ok || history.ChangesOf(key).Any(change => change.Index >= last.Index && change.Revision == got.Revision);
             simulation.World.Require(isSeen, "Own Writes Are Seen", $"{key} had revision {got.Revision} in an answer that had to include revision {last.Index}");
         }

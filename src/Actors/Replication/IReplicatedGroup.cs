@@ -153,6 +153,11 @@ public sealed class CompactedException : Exception
     internal static CompactedException Ahead(long after, long present)
         => new($"the group has reached index {present}, not {after}: that index is of another history; {Advice}", present);
 
+    /// <summary>As <see cref="Ahead"/>, for the version of the map in a position of a keyspace.</summary>
+    internal static CompactedException AheadOfMap(string keyspace, long version, long present) => new(
+        $"the map of keyspace '{keyspace}' has reached version {present}, not {version}: that position is of another history; {Advice}",
+        oldest: 0);
+
     /// <summary>The lowest value of <c>after</c> that is accepted.</summary>
     public long Oldest { get; }
 }

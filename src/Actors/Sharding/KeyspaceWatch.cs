@@ -14,8 +14,9 @@ internal sealed class KeyspaceWatch(Keyspace keyspace, ReadOnlyMemory<byte> pref
 
     public async IAsyncEnumerable<KeyspaceChange> RunAsync(string? after, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var watch = new RangeWatch(keyspace, Range, prefix,
-            after is null ? await PresentAsync(cancellation).ConfigureAwait(false) : WatchPosition.Parse(after, keyspace.Name));
+        var start = after is null ? await PresentAsync(cancellation).ConfigureAwait(false) : WatchPosition.Parse(after, keyspace.Name);
+        await AwaitMapAsync(start.Version, cancellation).ConfigureAwait(false);
+        var watch = new RangeWatch(keyspace, Range, prefix, start);
         await foreach (var change in watch.RunAsync(cancellation).ConfigureAwait(false))
         {
             if (change.IsPosition)
@@ -38,8 +39,32 @@ internal sealed class KeyspaceWatch(Keyspace keyspace, ReadOnlyMemory<byte> pref
             if (shards.All(shard => shard.Owner is null || shard.Owner.Decided <= map.Version))
                 return new WatchPosition(map.Version, [.. shards.Select(shard => new ShardProgress(shard.Index))]);
             if (keyspace.Time.GetElapsedTime(start) > keyspace.Timeout)
-                throw new OperationFailedException(Outcome.Unavailable, $"this node has not learned the present shards of keyspace '{keyspace.Name}' within {keyspace.Timeout.TotalSeconds} s: group '{ShardMaps.Group}' does not answer");
+                throw MapIsLate();
             keyspace.Refresh();     // ranges have moved, and the positions of their groups may be from before and after that
         }
     }
+
+    /// <summary>A position may come from a node with a later map. In an earlier map, its revisions would belong to other shards.</summary>
+    /// <exception cref="CompactedException">The keyspace has no such map yet.</exception>
+    private async Task AwaitMapAsync(long version, CancellationToken cancellation)
+    {
+        if ((await keyspace.OpenedAsync(keyspace.Timeout, cancellation).ConfigureAwait(false)).Map.Version >= version)
+            return;
+        var present = await keyspace.Table!.ReadAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        if (present.Version < version)
+            throw CompactedException.AheadOfMap(keyspace.Name, version, present.Version);
+        var start = keyspace.Time.GetTimestamp();
+        while (keyspace.Map!.Version < version)
+        {
+            if (keyspace.Time.GetElapsedTime(start) > keyspace.Timeout)
+                throw MapIsLate();
+            keyspace.Refresh();
+            await Task.Delay(Pause, keyspace.Time, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private OperationFailedException MapIsLate() => new(
+        Outcome.Unavailable,
+        $"this node has not learned the present shards of keyspace '{keyspace.Name}' within {keyspace.Timeout.TotalSeconds} s: "
+        + $"group '{ShardMaps.Group}' does not answer");
 }

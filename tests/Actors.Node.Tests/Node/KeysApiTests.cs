@@ -251,7 +251,6 @@ public sealed class KeysApiTests : IAsyncLifetime
 
     [Theory, Gate]
     [InlineData("at-least=1&max-age-ms=12", ReadMode.Stale)]
-    [InlineData("at-least=2", ReadMode.Linearizable)]
     [InlineData("max-age-ms=11", ReadMode.Linearizable)]
     public async Task A_linearizable_read_replaces_a_stale_answer_that_is_too_old(string bounds, ReadMode last)
     {
@@ -259,6 +258,18 @@ public sealed class KeysApiTests : IAsyncLifetime
         Assert.Equal("x", await (await _node.GetAsync($"{Keys}a?read=stale&{bounds}")).TextAsync());
         Assert.Equal(last, _node.Group.LastMode);
         await (await _node.GetAsync(Keys + "a?read=stale&at-least=-1")).ProblemAsync(400, "bad-parameter");
+    }
+
+    [Theory]
+    [InlineData("read=stale&at-least=2"), InlineData("at-least=2")]
+    public async Task A_revision_that_the_group_has_not_reached_is_refused(string query)
+    {
+        await _node.PutAsync("a", "x");
+
+        var answer = await _node.GetAsync($"{Keys}a?{query}");
+
+        Assert.Equal((409, ReadMode.Barrier), ((int)answer.StatusCode, _node.Group.LastMode));
+        Assert.Contains("has reached revision 1 for this key, not 2", await answer.Content.ReadAsStringAsync());
     }
 
     [Fact]

@@ -62,13 +62,30 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
     /// <summary>Reads a key from a near replica or copy. When that answer is too old, a linearizable read follows, which fails while the group cannot be reached.</summary>
     /// <param name="key">1 to 1024 bytes.</param>
     /// <param name="mode"><see cref="ReadMode.Stale"/> or <see cref="ReadMode.Near"/>.</param>
-    /// <param name="atLeast">The revision of a write that the answer must include. In a keyspace, the write must have the same shard key.</param>
+    /// <param name="atLeast">
+    /// The revision of a write that the answer must include. In a keyspace, the write must have the same shard key. The outcome is
+    /// <see cref="Outcome.Failed"/> when the group has not reached it.
+    /// </param>
     /// <param name="maxAge">The highest <see cref="KeyValueResult.Age"/> of the answer; null for any age.</param>
-    /// <param name="timeout">For each of the two reads; null for the configured request time-out.</param>
+    /// <param name="timeout">For each of the reads; null for the configured request time-out.</param>
     public async Task<GetResult> GetRecentAsync(ReadOnlyMemory<byte> key, ReadMode mode, long atLeast = 0, TimeSpan? maxAge = null, TimeSpan? timeout = null)
     {
         var near = await GetAsync(key, mode, timeout).ConfigureAwait(false);
-        return near.Outcome is Outcome.Ok && (near.Index < atLeast || near.Age > maxAge) ? await GetAsync(key, ReadMode.Linearizable, timeout).ConfigureAwait(false) : near;
+        var isTooOld = near.Outcome is Outcome.Ok && (near.Index < atLeast || near.Age > maxAge);
+        if (!isTooOld)
+            return near;
+        var latest = await GetAsync(key, ReadMode.Linearizable, timeout).ConfigureAwait(false);
+
+        // With reads = any, a member answers for a key without knowing of the latest commits of other keys.
+        if (LacksRevision(latest))
+            latest = await GetAsync(key, ReadMode.Barrier, timeout).ConfigureAwait(false);
+        if (!LacksRevision(latest))
+            return latest;
+        var error = $"'{_group.Id}' has reached revision {latest.Index} for this key, not {atLeast}: "
+            + "at-least needs the revision of a write to the same group or shard key";
+        return new GetResult(new GroupReply(Outcome.Failed, Payload: default, Index: 0, TimeSpan.Zero, error));
+
+        bool LacksRevision(GetResult result) => result.Outcome is Outcome.Ok && result.Index < atLeast;
     }
 
     /// <summary>Reads one page of the keys that begin with <paramref name="prefix"/>, in ascending order.</summary>

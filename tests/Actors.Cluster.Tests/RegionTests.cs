@@ -70,6 +70,10 @@ public sealed class RegionTests(ITestOutputHelper output)
 
             await nodes[0].CommandAsync("status").SucceedsAsync("breaks its promise survive = region");
             Assert.Contains("orders: survive = region (not kept)", (await nodes[0].CommandAsync("regions")).Output);
+
+            nodes[3].Kill();
+            await RealCluster.UntilAsync("the region shows its node as down", async () =>
+                (await nodes[0].CommandAsync("regions")).Output.Contains("n1 n4 (down)") ? nodes[0] : null);
         });
 
     private static async Task KeepKeyWithoutRegionAsync(RealNode node, string backups)

@@ -9,7 +9,8 @@ internal sealed record PromiseEntry(string Keyspace, string Setting, IReadOnlyLi
 
 /// <summary>See <see cref="RegionStatus"/>.</summary>
 internal sealed record RegionEntry(
-    string Name, bool Closed, IReadOnlyList<string> Nodes, IReadOnlyList<string> Shards, IReadOnlyList<PromiseEntry> Promises);
+    string Name, bool Closed, IReadOnlyList<string> Nodes, IReadOnlyList<string> Shards, IReadOnlyList<PromiseEntry> Promises,
+    IReadOnlyList<string> Down);
 
 /// <summary>The answer of <c>GET /v1/regions</c>.</summary>
 internal sealed record RegionsDocument(IReadOnlyList<RegionEntry> Regions);
@@ -42,7 +43,8 @@ internal static class RegionsEndpoints
             region.IsClosed,
             [.. region.Nodes.Select(node => node.Value)],
             [.. region.Shards.Select(shard => shard.Value)],
-            [.. region.Promises.Select(promise => new PromiseEntry(promise.Keyspace, promise.Setting, promise.Breaches))]);
+            [.. region.Promises.Select(promise => new PromiseEntry(promise.Keyspace, promise.Setting, promise.Breaches))],
+            [.. region.Down.Select(node => node.Value)]);
     }
 
     private static async Task ChangeAsync(HttpContext context, Func<string, CancellationToken, Task> change)

@@ -37,9 +37,10 @@ internal static class RegionsCommand
     private static string[] Row(RegionEntry region)
     {
         var promises = region.Promises.Select(each => $"{each.Keyspace}: {each.Setting}{(each.Breaches.Count > 0 ? " (not kept)" : "")}");
+        var nodes = region.Nodes.Select(node => region.Down.Contains(node) ? $"{node} (down)" : node);
         string[] cells =
         [
-            region.Name, region.Closed ? "closed" : "open", string.Join(' ', region.Nodes), TextTable.Number(region.Shards.Count),
+            region.Name, region.Closed ? "closed" : "open", string.Join(' ', nodes), TextTable.Number(region.Shards.Count),
             string.Join(", ", promises),
         ];
         return [.. cells.Select(cell => cell.Length > 0 ? cell : "-")];

@@ -304,7 +304,7 @@ internal sealed class RegionSwarm : WholeNodeSwarm
 
     private void Replace(string region, List<NodeId> lost)
     {
-        for (var copy = 0; copy < 3; copy++)
+        for (var nodes = 2 + _random.Next(2); nodes > 0; nodes--)
             Add(region);
         _cluster.Require("A Lost Region Is Replaced", () =>
         {

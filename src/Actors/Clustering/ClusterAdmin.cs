@@ -47,7 +47,7 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
     }
 
     public Task<IReadOnlyList<RegionStatus>> RegionsAsync(CancellationToken cancellation = default) =>
-        Task.FromResult<IReadOnlyList<RegionStatus>>(RegionsOf(Root(cancellation)));
+        SurveyRegionsAsync(Root(cancellation)).WaitAsync(cancellation);
 
     public Task CloseRegionAsync(string region, CancellationToken cancellation = default) =>
         ClosingOf(region, cancellation).CloseAsync().WaitAsync(cancellation);
@@ -270,6 +270,13 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
     private List<RegionStatus> RegionsOf(ClusterRoot root) => root.Local.Copy.Cluster.IsSettled
         ? [.. self.Regions.Regions]
         : throw new OperationFailedException(Outcome.Unavailable, root.Local.WhyWaits);
+
+    private async Task<IReadOnlyList<RegionStatus>> SurveyRegionsAsync(ClusterRoot root)
+    {
+        var regions = RegionsOf(root);
+        var up = await root.Metadata.UpAsync().ConfigureAwait(false);
+        return regions.ConvertAll(region => region with { Down = [.. region.Nodes.Except(up)] });
+    }
 
     private RegionClosing ClosingOf(string region, CancellationToken cancellation)
     {

@@ -79,7 +79,7 @@ internal sealed class KeyspaceKeys(Keyspace keyspace) : IReplicatedGroup, IHasSh
     private byte[] PlaceAfter(ReadOnlySpan<byte> key) => ShardKey.TryGet(key, keyspace.Order.Parts, out var shardKey) ? [.. keyspace.Order.PlaceOf(shardKey), .. key, 0] : [];
 
     /// <summary>Reads shard after shard until a page has an entry. Each shard says where the next one begins, so a scan is whole whatever ranges are handed over meanwhile.</summary>
-    private async Task<GroupReply> ScanAsync(ScanShard scan, ReadMode mode, TimeSpan? timeout)
+    public async Task<GroupReply> ScanAsync(ScanShard scan, ReadMode mode, TimeSpan? timeout)
     {
         var (limit, start) = (timeout ?? keyspace.Timeout, keyspace.Time.GetTimestamp());
         var age = TimeSpan.Zero;        // the page also says that the shards before it have no such keys

@@ -37,6 +37,8 @@ internal sealed class KeyspaceRegions(KeyspaceSettings settings, ShardMap? map, 
     {
         if (!settings.KnowsNodes || settings.RegionOfHome(home) is not [_, ..] region)
             return null;
+        if (settings.WhyHomeIsUnknown() is { } unknown)
+            return $"keyspace '{settings.Name}' has {unknown}";
         var (nodes, needed) = (NodesOf(settings, home), settings.NodesNeededIn(home));
         var present = nodes.Count == 0 ? "no node" : $"{nodes.Count} {(nodes.Count == 1 ? "node" : "nodes")} ({string.Join(", ", nodes)})";
         return nodes.Count >= needed ? null

@@ -76,6 +76,8 @@ public sealed record KeyspaceSettings
         Require(Membership.Name.IsValid($"{Name}.s{MaxShards}") && !ReservedGroups.Contains(new GroupId(Name)), "", $"is not a valid name: 1 to {Membership.Name.MaxLength - 6} of a-z, 0-9, '-', '_', '.', beginning with a letter or digit and not with '{ReservedGroups.Prefix}'");
         Require(ShardKeyParts is >= 0 and <= MaxParts, "shard-key ", $"must be from 0 to {MaxParts}, is {ShardKeyParts}");
         Require(HomeRegion.Length == 0 || !HasHomes, "home ", $"is either key or {HomeRegion}: set HasHomes or HomeRegion, not both");
+        if (!IsOpen && WhyHomeIsUnknown() is { } unknown)
+            throw new ArgumentException($"keyspace '{Name}': {unknown}");
         if (HomeRegion.Length > 0 && !IsAlone && Nodes.Any(node => RegionOf(node) != HomeRegion))
             return (this with { Nodes = [.. Nodes.Where(node => RegionOf(node) == HomeRegion)] }).Validated();
         if (IsOpen && Nodes.Count == 0)
@@ -169,6 +171,18 @@ public sealed record KeyspaceSettings
 
     /// <summary>The region that must hold all copies of a shard with this <see cref="Shard.Home"/>; empty for none.</summary>
     internal string RegionOfHome(string home) => HasHomes ? home : HomeRegion;
+
+    /// <summary>Says that no known node is in <see cref="HomeRegion"/>, which may be mistyped; usually null.</summary>
+    internal string? WhyHomeIsUnknown()
+    {
+        if (HomeRegion.Length == 0 || IsAlone)
+            return null;
+        var regions = Zones.Keys.Select(RegionOf).Where(region => region.Length > 0).Distinct().Order(StringComparer.Ordinal).ToList();
+        if (regions.Contains(HomeRegion))
+            return null;
+        var advice = regions.Count > 0 ? $"set home to one of {string.Join(", ", regions)}" : "remove home";
+        return $"home = {HomeRegion}, but no node is in that region: {advice}, or start nodes with actors.zone = {HomeRegion}";
+    }
 
     /// <summary>The copies of a shard should be in different zones.</summary>
     internal string ZoneOf(NodeId node) => SurvivesRegion ? RegionOf(node) : Zones.GetValueOrDefault(node, node.Value);

@@ -104,12 +104,19 @@ internal sealed class ShardBalancer
     }
 
     /// <summary>See <see cref="Keyspace.WhyRegionWaits"/>.</summary>
-    public string? WhyRegionWaits(string home)
+    public string? WhyRegionWaits(string home) => PresentRegions()?.WhyWaits(home);
+
+    /// <summary><see cref="WhyRegionWaits"/> for all homes.</summary>
+    public IEnumerable<RegionWait> RegionWaits() =>
+        (PresentRegions()?.Waits ?? []).Select(wait => new RegionWait(_settings.Name, wait.Home, wait.Line));
+
+    /// <summary>Null when the keyspace promises nothing about regions.</summary>
+    private KeyspaceRegions? PresentRegions()
     {
         if (!_settings.HasHomes && !_settings.SurvivesRegion && _settings.HomeRegion.Length == 0)
             return null;
         var copies = (Cluster?.Copies ?? []).ToLookup(copy => copy.Group, copy => copy.Node);
-        return new KeyspaceRegions(Settings, _keyspace.Map, copies).WhyWaits(home);
+        return new KeyspaceRegions(Settings, _keyspace.Map, copies);
     }
 
     /// <summary>Asks the replicas of all groups in the map.</summary>

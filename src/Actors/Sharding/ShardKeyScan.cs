@@ -27,6 +27,16 @@ internal sealed record ShardKeyScan(byte[] From, int Limit)
         return new ShardKeyPage(keys, Paging.CursorOf(position));
     }
 
+    /// <summary>The first shard key from a place on, if the shard of that place has one and answers.</summary>
+    public static async Task<List<ReadOnlyMemory<byte>>> FirstAsync(Keyspace keyspace, byte[] from)
+    {
+        var keys = new List<ReadOnlyMemory<byte>>();
+        var reply = await new ShardKeyScan(from, Limit: 1).SendAsync(keyspace).ConfigureAwait(false);
+        if (reply.Outcome is Outcome.Ok)
+            ReadAnswer(reply.Payload, keys);
+        return keys;
+    }
+
     /// <exception cref="MalformedException">The bytes are not such a query.</exception>
     public static ShardKeyScan Decode(ReadOnlySpan<byte> query)
     {

@@ -5,7 +5,9 @@ using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Sharding;
 using Actors.TestKit;
+using Actors.Tests.BacklogTests;
 using Actors.Tests.ClusteringTests;
+using Actors.Typed;
 
 namespace Actors.Tests.ShardingTests;
 
@@ -193,8 +195,13 @@ public sealed class RegionStoryTests : IDisposable
         AwaitWrite($"{region}/bob");
         AwaitWrite("eu/ann");
         _cluster.Require("each node leads a shard", () => Region(region).Shards.Count == 3 ? null : "no split");
-        Assert.StartsWith($"region {region} has keys in keyspace 'users', and stays open", Refusal(Admin.CloseRegionAsync(region)));
-        Assert.StartsWith("group 'users.s", Refusal(Admin.DecommissionAsync(["n4", "n5", "n6"])));
+        Assert.Equal(
+            $"region {region} has keys in keyspace 'users', and stays open: first delete them, such as '{region}/bob'",
+            Refusal(Admin.CloseRegionAsync(region)));
+        Assert.Equal(
+            $"keyspace 'users' needs 3 nodes in region {region}, and would have 0 without n4, n5, n6: "
+            + $"first start 3 more there, or run 'actors regions close {region}'",
+            Refusal(Admin.DecommissionAsync(["n4", "n5", "n6"])));
 
         _cluster.Await(new KeyValueClient(Users.Keys).DeleteAsync($"{region}/bob"));
         _cluster.Await(Admin.CloseRegionAsync(region));
@@ -257,6 +264,101 @@ public sealed class RegionStoryTests : IDisposable
         Assert.StartsWith("keyspace 'users' has home = eu", Refusal(Admin.CloseRegionAsync("eu")));
     }
 
+    [Fact, Gate]
+    public void The_refusal_to_close_a_region_names_a_shard_key_of_a_state_machine()
+    {
+        Begin(keyspace => WithHomes(keyspace) with { StateMachine = () => new Diary(1) }, "eu", "eu", "eu", "us", "us");
+        _cluster.Await(new TypedGroup<string, string>(Users.Of("eu/ann"u8.ToArray())).SubmitAsync("note a"));
+        _cluster.Await(new TypedGroup<string, string>(Users.Of("us/bob"u8.ToArray())).SubmitAsync("note b"));
+
+        Assert.EndsWith("such as 'us/bob'", Refusal(Admin.CloseRegionAsync("us")));
+    }
+
+    [Theory, Gate]
+    [InlineData(0), InlineData(3)]
+    public void A_lost_region_is_named_and_begins_again_with_two_nodes(int copies)
+    {
+        Begin(keyspace => WithHomes(keyspace) with { Copies = copies }, "eu", "eu", "eu");
+        Add("us", "us");
+        AwaitWrite("us/bob");
+        _cluster.Wait(30);
+        NodeId[] lost = [new("n4"), new("n5")];
+        Array.ForEach(lost, node => _cluster[node.Value].Stop());
+        _cluster.Wait(20);
+        Assert.Equal(lost, Region("us").Down);
+        Assert.Empty(Region("eu").Down);
+
+        Assert.Equal(TooFew(have: 0), Refusal(Admin.DecommissionAsync(lost, isDead: true)));
+        Add("us");
+        _cluster.Wait(10);
+        Assert.Equal(TooFew(have: 1), Refusal(Admin.DecommissionAsync(lost, isDead: true)));
+        Add("us");
+        _cluster.Wait(10);
+        _cluster.Await(Admin.DecommissionAsync(lost, isDead: true));
+        _cluster.Require("the dead nodes leave", () =>
+        {
+            foreach (var plan in _cluster.Await(Admin.PlanLossesAsync()).Plans)
+                _cluster.Await(Admin.AcceptLossAsync(plan));
+            return _cluster.Root.Draining is [var node, ..] ? $"{node} waits: {string.Join("; ", Lines)}" : null;
+        });
+
+        AwaitWrite("us/bob");
+        Assert.Equal(copies == 0 ? [] : ["keyspace 'users' breaks its promise home = key: users.s2 has 2 of 3 copies"], Lines);
+
+        static string TooFew(int have) =>
+            $"keyspace 'users' needs 2 nodes in region us, and would have {have} without n4, n5: first start {2 - have} more there";
+    }
+
+    [Fact, Gate]
+    public void A_dead_node_of_a_region_that_serves_needs_a_new_one_in_that_region()
+    {
+        Begin(WithHomes, "eu", "eu", "eu", "us", "us", "us");
+        _cluster["n6"].Stop();
+        _cluster.Wait(10);
+
+        Assert.Equal(
+            "keyspace 'users' needs 3 nodes in region us, and would have 2 without n6: first start 1 more there",
+            Refusal(Admin.DecommissionAsync(["n6"], isDead: true)));
+    }
+
+    [Fact, Gate]
+    public void A_mistyped_home_is_named_with_the_known_regions_until_it_is_corrected()
+    {
+        const string Line = "keyspace 'users' has home = uss, but no node is in that region: "
+            + "set home to one of eu, us, or start nodes with actors.zone = uss";
+        Start(keyspace => keyspace with { HomeRegion = "uss" }, "eu", "us", "us");
+        var client = NewClient();
+        _cluster.Wait(30);
+
+        Assert.Equal([Line], Lines);
+        Assert.Equal((Outcome.Unavailable, Line), Put("bob"));
+        Assert.Equal((Outcome.Unavailable, Line), Put("bob", client));
+        foreach (var member in _cluster.Members)
+        {
+            member.Settings = member.Settings with { Keyspaces = [member.Settings.Keyspaces[0] with { HomeRegion = "us" }] };
+            member.Start();
+            _cluster.Wait(3);
+        }
+
+        AwaitWrite("bob", client);
+        AwaitCleanStatus();
+    }
+
+    [Fact, Gate]
+    public void A_client_node_gets_the_answer_that_names_a_region_with_one_node()
+    {
+        Begin(WithHomes, "eu", "eu", "eu");
+        var client = NewClient();
+        AwaitWrite("eu/ann", client);
+        Add("us");
+        _cluster.Wait(10);
+
+        Assert.Equal((Outcome.Unavailable, OneNodeInUs), Put("us/bob", client));
+        Assert.Equal(Outcome.Failed, Put("su/bob", client).Outcome);
+        Add("us");
+        AwaitWrite("us/bob", client);
+    }
+
     private static KeyspaceSettings WithHomes(KeyspaceSettings keyspace) => keyspace with { HasHomes = true };
 
     private static KeyspaceSettings Surviving(KeyspaceSettings keyspace) => keyspace with { SurvivesRegion = true, Group = same => same };
@@ -292,10 +394,21 @@ public sealed class RegionStoryTests : IDisposable
 
     private RegionStatus Region(string name) => _cluster.Await(Admin.RegionsAsync()).Single(region => region.Name == name);
 
-    private (Outcome Outcome, string Error) Put(string key) =>
-        _cluster.Await(new KeyValueClient(Users.Keys).PutAsync(key, "1")) is var result ? (result.Outcome, result.Error) : default;
+    private KeyValueClient NewClient()
+    {
+        var pod = new SimClientNode(_cluster, "pod", () => ["n1"]);
+        _cluster.Wait(1);
+        return new KeyValueClient(pod.Client.Node.Replication.Keyspace("users").Keys);
+    }
 
-    private void AwaitWrite(string key) => _cluster.Require($"{key} is written", () => Put(key) is (not Outcome.Ok, var why) ? why : null);
+    private (Outcome Outcome, string Error) Put(string key, KeyValueClient? client = null)
+    {
+        var result = _cluster.Await((client ?? new KeyValueClient(Users.Keys)).PutAsync(key, "1"));
+        return (result.Outcome, result.Error);
+    }
+
+    private void AwaitWrite(string key, KeyValueClient? client = null) =>
+        _cluster.Require($"{key} is written", () => Put(key, client) is (not Outcome.Ok, var why) ? why : null);
 
     private void AwaitCleanStatus() => _cluster.Require("the status is clean", () => Lines.FirstOrDefault());
 

@@ -122,7 +122,9 @@ public sealed class RegionTests
         var settings = Settings("eu", "us", "eu") with { HomeRegion = "eu" };
 
         Assert.Equal("n1 n3", string.Join(' ', settings.Validated().Nodes));
-        Assert.Contains("no node may hold", Assert.Throws<ArgumentException>((settings with { HomeRegion = "ap" }).Validated).Message);
+        Assert.StartsWith(
+            "keyspace 'orders': home = uss, but no node is in that region: set home to one of eu, us",
+            Assert.Throws<ArgumentException>((settings with { HomeRegion = "uss" }).Validated).Message);
         Assert.Contains("not both", Assert.Throws<ArgumentException>((settings with { HasHomes = true }).Validated).Message);
     }
 

@@ -1,4 +1,5 @@
 using Actors.Replication;
+using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Sharding;
 using Actors.Wire;
@@ -36,7 +37,7 @@ internal sealed class RegionClosing(ILocalGroups self, string region, Cancellati
             var map = await keyspace.Table!.ReadAsync().ConfigureAwait(false);
             _ = map.Close(region, keyspace.Name);
             if (await RegionReconciler.HasKeysAsync(map, region, self.ClientOf).ConfigureAwait(false))
-                throw HasKeys(keyspace);
+                throw await HasKeysAsync(keyspace, map).ConfigureAwait(false);
         }
 
         foreach (var keyspace in _keyspaces)
@@ -55,7 +56,7 @@ internal sealed class RegionClosing(ILocalGroups self, string region, Cancellati
         if (Array.FindIndex(maps, map => map?.IsClosed(region) is false) is >= 0 and var refusing)
         {
             await OpenAsync().ConfigureAwait(false);
-            throw HasKeys(_keyspaces[refusing]);
+            throw await HasKeysAsync(_keyspaces[refusing], maps[refusing]!).ConfigureAwait(false);
         }
 
         // This node must know it too, because a decommission may follow at once.
@@ -93,6 +94,23 @@ internal sealed class RegionClosing(ILocalGroups self, string region, Cancellati
         keyspace.Refresh();
     }
 
-    private OperationFailedException HasKeys(Keyspace keyspace) =>
-        Refused($"region {region} has keys in keyspace '{keyspace.Name}', and stays open: delete them first");
+    private async Task<OperationFailedException> HasKeysAsync(Keyspace keyspace, ShardMap map)
+    {
+        var ranges = map.Shards.Where(shard => shard.Home == region).Select(shard => map.RangeOf(shard.Group)!);
+        var keys = await Task.WhenAll(ranges.Select(range => FirstKeyAsync(keyspace, range))).ConfigureAwait(false);
+        var example = keys.OfType<string>().FirstOrDefault() is { } key ? $", such as {key}" : "";
+        return Refused($"region {region} has keys in keyspace '{keyspace.Name}', and stays open: first delete them{example}");
+    }
+
+    /// <summary>A key or shard key in the range of one shard. Null when the shard has none, or does not answer.</summary>
+    private static async Task<string?> FirstKeyAsync(Keyspace keyspace, PlaceRange range)
+    {
+        if (!keyspace.HasKeys)
+            return await ShardKeyScan.FirstAsync(keyspace, range.From).ConfigureAwait(false) is [var first, ..] ? Text(first) : null;
+        var scan = new ScanShard(range.From, range.To, Prefix: default, Limit: 1, KeysOnly: true);
+        var reply = await new KeyspaceKeys(keyspace).ScanAsync(scan, ReadMode.Linearizable, timeout: null).ConfigureAwait(false);
+        return reply.Outcome is Outcome.Ok && KeyValueCodec.ReadPage(reply).Entries is [var entry, ..] ? Text(entry.Key) : null;
+
+        static string Text(ReadOnlyMemory<byte> key) => KeyValueText.Describe(key.Span);
+    }
 }

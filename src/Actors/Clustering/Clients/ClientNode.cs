@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Client;
+using Actors.Sharding;
 using Akka.Actor;
 using Akka.Event;
 
@@ -63,6 +64,9 @@ internal sealed class ClientNode
 
     /// <summary>The first id that this process has learned, for the <see cref="Visitor"/>; zero until then.</summary>
     public UInt128 ClusterId { get; set; }
+
+    /// <summary>What the nodes that answer say about regions. The <see cref="Visitor"/> sets it.</summary>
+    public IReadOnlyList<RegionWait> RegionWaits { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
     /// <summary>The client of a group. The cluster creates the group with these settings, unless it has one of that name.</summary>
     public GroupHandle Require(GroupId group, IReadOnlyDictionary<string, string> settings)

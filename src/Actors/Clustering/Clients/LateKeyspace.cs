@@ -42,6 +42,8 @@ internal sealed class LateKeyspace : IKeyspace
             ? keyspace
             : null;
 
+    private IEnumerable<RegionWait> RegionWaits => _owner.RegionWaits.Where(wait => wait.Keyspace == Name);
+
     private TimeProvider Time => _owner.Node.Time;
 
     public IReplicatedGroup Of(ReadOnlyMemory<byte> key)
@@ -99,13 +101,16 @@ internal sealed class LateKeyspace : IKeyspace
     private string WhyClosed(ClientView view) =>
         view.Up.Count == 0 ? view.Trouble
         : view.WhyNoGroups.Length > 0 ? view.WhyNoGroups
-        : view.HoldersOf(ShardMaps.Group) is [] ? $"the cluster has no keyspace '{Name}'" : _failure;
+        : RegionWaits.FirstOrDefault()?.Line ?? WhyNoMap(view);
+
+    private string WhyNoMap(ClientView view) => view.HoldersOf(ShardMaps.Group) is [] ? $"the cluster has no keyspace '{Name}'" : _failure;
 
     private async Task OpenAsync(CancellationToken stop)
     {
         try
         {
             var next = await _owner.Node.ConnectToKeyspaceAsync(Name, ReadMode.Stale).ConfigureAwait(false);
+            next.WhyRegionWaits = home => RegionWaits.FirstOrDefault(wait => wait.Home == home)?.Line;
             (Present is null ? Interlocked.Exchange(ref _opened, next) : next)?.End();
         }
         catch (OperationFailedException e)

@@ -1,5 +1,6 @@
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Sharding;
 using Actors.Wire;
 using Akka.Actor;
 
@@ -158,7 +159,7 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
         {
             if (settings.Network.AddressOf(card.Name) != address)
                 settings.Network.Place(card.Name, address);
-            _heard[card.Name] = new Contact(card, address, _tick);
+            _heard[card.Name] = new Contact(card, address, _tick, answer.RegionWaits);
             _mappedFrom.Remove(card.Name);
         }
 
@@ -230,6 +231,7 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
             trouble = settings.Unreachable(trouble);
         var copy = _copy.Cursor < view.Copy.Cursor ? view.Copy : _copy;     // it serves while the rows are read again
         var hasSameRows = ReferenceEquals(copy, view.Copy) && _hasCaughtUp == view.HasCaughtUp;
+        owner.RegionWaits = [.. up.SelectMany(node => _heard[node].RegionWaits).Distinct()];
         if (!hasSameRows || trouble != view.Trouble || !up.SequenceEqual(view.Up))
             owner.Follow(new ClientView(copy, up, trouble) { HasCaughtUp = _hasCaughtUp, WhyNoGroups = settings.WhyNoGroups });
     }
@@ -241,7 +243,7 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
     internal sealed record Lacks(GroupId Group) : INoSerializationVerificationNeeded;
 
     /// <summary>The last answer of a node, and the address through which this client reaches it.</summary>
-    private sealed record Contact(NodeCard Card, string Address, long At)
+    private sealed record Contact(NodeCard Card, string Address, long At, IReadOnlyList<RegionWait> RegionWaits)
     {
         public bool IsMapped => Address != Card.Address;
     }

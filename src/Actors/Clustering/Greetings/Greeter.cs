@@ -64,7 +64,8 @@ internal sealed partial class Greeter
             WhyUnavailable = () => local.Identity is null ? local.Condition : null,
         };
         Keeper = new RootKeeper(local, Table, parts.Time, node.Jobs);
-        Reception = new Reception(parts.Disk!.Cluster, local, _book, node.Jobs);
+        Reception = new Reception(
+            parts.Disk!.Cluster, local, _book, node.Jobs, () => node.Balancers.SelectMany(balancer => balancer.RegionWaits()));
         local.Refusal = _admission.WhyRefused() ?? WhyOtherId();
         if (_admission.WhyOtherFolder() is not null || WhyOtherId() is not null)
             _gate.Shut();

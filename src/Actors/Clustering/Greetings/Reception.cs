@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Sharding;
 
 namespace Actors.Clustering;
 
 /// <summary>Answers the visits of client nodes, and creates the groups that they want.</summary>
-internal sealed class Reception(string cluster, LocalRoot local, AddressBook book, Jobs jobs)
+internal sealed class Reception(string cluster, LocalRoot local, AddressBook book, Jobs jobs, Func<IEnumerable<RegionWait>> regionWaits)
 {
     private const int MaxWanted = 256;
 
@@ -26,6 +27,7 @@ internal sealed class Reception(string cluster, LocalRoot local, AddressBook boo
             Others = visit.Searches ? [.. book.Cards] : [],
             Page = visit.Cursor < copy.Cursor ? copy.PageAfter(visit.Cursor) : null,
             Trouble = visit.Id != 0 && local.LeadsRoot ? CreateAll(visit.Wanted) : "",
+            RegionWaits = [.. regionWaits()],
         };
     }
 

@@ -1,4 +1,5 @@
 using Actors.Replication;
+using Actors.Sharding;
 using Actors.Wire;
 
 namespace Actors.Clustering;
@@ -38,11 +39,15 @@ internal sealed record Welcome(string Cluster, UInt128 Id, NodeCard From)
     /// <summary>Why the node cannot serve, or cannot create a wanted group; usually empty.</summary>
     public string Trouble { get; init; } = "";
 
+    /// <summary>A client node lacks the settings from which these follow. Released nodes send none.</summary>
+    public IReadOnlyList<RegionWait> RegionWaits { get; init; } = [];
+
     public static Welcome Read(ref ByteReader r) => new(r.Text(), r.UInt128(), RootFields.Decode(r.Block(), NodeCard.Read))
     {
         Others = r.List(NodeCard.Read),
         Page = r.Part(RootPage.Read),
         Trouble = r.Text(),
+        RegionWaits = r.Remaining > 0 ? ByteReader.Array(ref r, sizeof(int), (ref each) => RegionWait.Decode(each.Block())) : [],
     };
 
     public void Write(ByteWriter w)
@@ -53,5 +58,7 @@ internal sealed record Welcome(string Cluster, UInt128 Id, NodeCard From)
         w.List(Others, card => card.Write(w));
         w.Part(Page, page => page.Write(w));
         w.Text(Trouble);
+        if (RegionWaits.Count > 0)
+            w.List(RegionWaits, wait => w.Raw(wait.Encode()));
     }
 }

@@ -9,7 +9,11 @@ namespace Actors.Clustering;
 /// <param name="Shards">The shards that are at home in it, or have a copy on its nodes.</param>
 /// <param name="Promises">One for each keyspace whose settings <c>home</c> or <c>survive</c> concern it.</param>
 public sealed record RegionStatus(
-    string Name, bool IsClosed, IReadOnlyList<NodeId> Nodes, IReadOnlyList<GroupId> Shards, IReadOnlyList<RegionPromise> Promises);
+    string Name, bool IsClosed, IReadOnlyList<NodeId> Nodes, IReadOnlyList<GroupId> Shards, IReadOnlyList<RegionPromise> Promises)
+{
+    /// <summary>Those of <see cref="Nodes"/> that do not answer now.</summary>
+    public IReadOnlyList<NodeId> Down { get; init; } = [];
+}
 
 /// <summary>What a keyspace promises about its copies.</summary>
 /// <param name="Keyspace">Its name.</param>

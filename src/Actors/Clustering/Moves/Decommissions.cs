@@ -16,7 +16,7 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
     private volatile IReadOnlyList<string> _broadcastWaits = [];
 
     /// <summary>Why the draining nodes cannot leave before there is a new one; usually null.</summary>
-    public string? Shortage => Copy.Draining is [_, ..] draining ? WhyTooFew(Copy, draining) : null;
+    public string? Shortage => Copy.Draining is [_, ..] draining ? WhyTooFew(Copy, draining, areDead: false) : null;
 
     /// <summary>One line for each retired group or keyspace that keeps a living node from leaving. Its copies cannot move.</summary>
     public IEnumerable<string> RetiredObstacles =>
@@ -53,7 +53,7 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
                 throw Refused($"{silent.Name} does not answer: start it, or add --dead if the machine is gone");
 
             // A root in doubt must hear of dead nodes, however few remain.
-            if (next.Exists(node => !node.IsLeaving) && (copy.Cluster.IsSettled || !isDead) && WhyTooFew(copy, nodes) is { } why)
+            if (next.Exists(node => !node.IsLeaving) && (copy.Cluster.IsSettled || !isDead) && WhyTooFew(copy, nodes, isDead) is { } why)
                 throw Refused(why);
             if (next.Count > 0 && WhyForceIsNeeded(copy) is { } breach)
                 throw Refused($"{breach}: start another node first, or add --force");
@@ -155,7 +155,16 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
     private KeyNotFoundException Unknown(NodeId name) =>
         new($"the cluster has no node '{name}': it has {string.Join(", ", root.Local.Nodes)}");
 
-    private string? WhyTooFew(RootCopy copy, IReadOnlyCollection<NodeId> leaving)
+    /// <summary>The shards that must stay in one region, with their keyspace and their home.</summary>
+    private Dictionary<GroupId, (KeyspaceSettings Keyspace, string Home)> RegionalShards() => (
+        from balancer in self.Balancers
+        let keyspace = balancer.Settings
+        from shard in balancer.Keyspace.Map?.Groups ?? []
+        where !keyspace.IsAlone && keyspace.RegionOfHome(shard.Home).Length > 0
+        select (shard.Group, (keyspace, shard.Home))).ToDictionary();
+
+    /// <param name="areDead">True when the operator declares these nodes dead now.</param>
+    private string? WhyTooFew(RootCopy copy, IReadOnlyCollection<NodeId> leaving, bool areDead)
     {
         foreach (var node in leaving)
         {
@@ -165,18 +174,32 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
 
         List<NodeId> usable = [.. copy.Usable.Select(node => node.Name)];
         var homes = self.Balancers.SelectMany(balancer => balancer.NodesOfShards()).ToDictionary();
+        var regional = RegionalShards();
         foreach (var group in copy.Groups.Values.Where(group => group.Nodes.Any(Leaves) || group.Left.Any(IsStillDraining)))
         {
             var needed = Math.Max(group.LeastCopies, self.SettingsOf(group.Group)?.MinInView ?? 1);
             var remaining = group.Nodes.Union(homes.GetValueOrDefault(group.Group, usable)).Count(node => !Leaves(node));
-            if (remaining < needed)
-            {
-                return $"group '{group.Group}' needs {needed} nodes, and would have {remaining} without "
-                    + $"{string.Join(", ", leaving)}: start a new node first";
-            }
+            var isRegional = regional.TryGetValue(group.Group, out var shard);
+            if (isRegional && IsLostWithRegion(group))
+                needed = shard.Keyspace.NodesNeededIn(shard.Home);
+            if (remaining >= needed)
+                continue;
+            var names = string.Join(", ", leaving);
+            if (!isRegional)
+                return $"group '{group.Group}' needs {needed} nodes, and would have {remaining} without {names}: start a new node first";
+            var region = shard.Keyspace.RegionOfHome(shard.Home);
+            var mayClose = shard.Keyspace.HasHomes && !group.Nodes.Any(IsDead);
+            return $"keyspace '{shard.Keyspace.Name}' needs {needed} nodes in region {region}, and would have {remaining} without {names}: "
+                + $"first start {needed - remaining} more there{(mayClose ? $", or run 'actors regions close {region}'" : "")}";
         }
 
         return null;
+
+        // Such a shard has no copy to keep. It begins again with as few nodes as in a new region, and has none of the dead ones then.
+        bool IsLostWithRegion(PlaceRecord group) =>
+            group.Nodes.All(IsDead) || (!group.Nodes.Any(Leaves) && group.Left.Where(IsStillDraining).All(IsDead));
+
+        bool IsDead(NodeId node) => (areDead && leaving.Contains(node)) || copy.Node(node) is { IsDead: true };
 
         bool Leaves(NodeId node) => leaving.Contains(node) || copy.IsLeaving(node);
 
@@ -210,6 +233,7 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
         if (node is { IsDead: false, Card.EdgeAddresses.Length: > 0 })
             return [$"{node.Name} serves its viewers until DNS has forgotten it and their connections have ended"];
         var retired = RetiredGroup.In(Copy);
+        var regional = RegionalShards();
         foreach (var groups in Copy.Groups.Values.GroupBy(group => group.Nodes.Contains(node.Name)).OrderByDescending(named => named.Key))
         {
             if ((await Task.WhenAll(groups.Select(ObstacleAsync)).ConfigureAwait(false)).OfType<string>().ToList() is [_, ..] obstacles)
@@ -220,6 +244,9 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
 
         async Task<string?> ObstacleAsync(PlaceRecord group)
         {
+            // A lost region may begin again with fewer nodes than copies. The status warns if that breaks a promise.
+            if (node.IsDead && regional.TryGetValue(group.Group, out var shard))
+                group = group with { Copies = Math.Min(group.Copies, KeyspaceRegions.NodesOf(shard.Keyspace, shard.Home).Count) };
             var departure = await Departure.CheckAsync(self.ClientOf(group.Group), group, node.Name).ConfigureAwait(false);
             if (departure.Obstacle is null || (departure.IsUnknown && node.IsDead))
                 return null;

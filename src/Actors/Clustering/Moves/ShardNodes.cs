@@ -23,12 +23,15 @@ internal sealed class ShardNodes(LocalRoot local) : IShardNodes
         keyspace = keyspace with { Leaving = [.. Leaving] };
         if (!keyspace.IsOpen)
             return keyspace;
-        keyspace = keyspace with { ClusterSize = Math.Max(1, local.Copy.Usable.Count()) };
+        keyspace = keyspace with
+        {
+            ClusterSize = Math.Max(1, local.Copy.Usable.Count()),
+            Zones = cards.Where(card => card.Zone.Length > 0).ToDictionary(card => card.Name, card => card.Zone),
+        };
         return holders.Count == 0 ? keyspace : keyspace with
         {
             Nodes = [.. holders.Select(card => card.Name)],
             AwaitedNodes = local.Copy.Usable.Count(card => card.Keyspaces.All(each => each.Name != keyspace.Name)),
-            Zones = cards.Where(card => card.Zone.Length > 0).ToDictionary(card => card.Name, card => card.Zone),
         };
     }
 

@@ -55,6 +55,25 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
     }
 
     [SkippableFact]
+    public async Task A_member_is_behind_the_newest_leader_and_its_lag_is_unknown_without_one()
+    {
+        var page = await OpenAsync("orders");
+
+        var lags = await page.EvaluateAsync<string>("""
+            async () => {
+              const { lagOf } = await import(new URL("model.js", document.querySelector("script[src$='main.js']").src));
+              const of = (role, epoch, lastIndex) => ({ role, epoch, lastEpoch: epoch, lastIndex, commitIndex: 100 });
+              const [deposed, leader] = [of("primary", 1, 900), of("primary", 2, 500)];
+              const [slow, diverged] = [of("backup", 2, 300), of("backup", 1, 900)];
+              const lag = (...members) => lagOf({ members, entriesPerSecond: 0 }, members.at(-1));
+              return JSON.stringify([lag(slow), lag(deposed, leader, slow), lag(deposed, leader, diverged)]);
+            }
+            """);
+
+        Assert.Equal("[null,200,400]", lags);
+    }
+
+    [SkippableFact]
     public async Task A_key_that_looks_like_markup_stays_text()
     {
         const string Key = "<img src=x onerror=document.title='run'>";

@@ -123,6 +123,31 @@ public sealed class ForwardingTests
         Assert.Equal("new", network.Get("e4"));
     }
 
+    [Fact, Gate]
+    public void The_age_adds_the_time_in_each_cache_also_at_an_edge_that_is_cut_off()
+    {
+        using var network = new TestNetwork("shield = eu") { Origin = (_, answer) => answer.Headers.Add("Age", "5") };
+        network.Get("e1");
+        var made = network.Simulation.Now - TimeSpan.FromSeconds(5);
+
+        network.Wait(10);
+        RequireTrueAge("e4");
+        network.Wait(10);
+        RequireTrueAge("e5");
+        network.Cut("e5");
+        network.Wait(10);
+        RequireTrueAge("e5");
+        Assert.Single(network.Asked);
+
+        // The header has whole seconds, so each of up to four edges may drop a fraction.
+        void RequireTrueAge(string edge)
+        {
+            var least = network.Simulation.Now - made - TimeSpan.FromSeconds(4);
+            var age = network.Send(edge, "GET", "/a").Headers.Age!.Value;
+            Assert.InRange(age, least, network.Simulation.Now - made + TimeSpan.FromSeconds(1));
+        }
+    }
+
     private static string ViewerIn(Asked to) =>
         $"{to.Header("X-Forwarded-For")} {to.Header("X-Forwarded-Proto")}://{to.Header("X-Forwarded-Host")} {to.Header("Host")}";
 }

@@ -9,7 +9,7 @@ internal sealed record SqlReport(IReadOnlyList<string> Plugins, IReadOnlyList<Im
 /// <param name="State">A word of <see cref="ImportStates"/>.</param>
 /// <param name="Runs">True on the process that does the work.</param>
 /// <param name="Events">The imported events.</param>
-/// <param name="LagSeconds">How far the copy is behind the database. Null until the copy has caught up once.</param>
+/// <param name="LagSeconds">How far the copy is behind the database. Null until this node has caught up with it.</param>
 /// <param name="Trouble">Why the import does not get further; empty while it does.</param>
 /// <param name="Lines">All of it for a person.</param>
 internal sealed record ImportReport(

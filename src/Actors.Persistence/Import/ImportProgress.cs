@@ -79,10 +79,11 @@ internal sealed class ImportProgress(
     public bool ShowsOtherOwner(long token, long claimedAt) => State is var state && state.Beats >= claimedAt && state.Owner != token;
 
     /// <summary>This node has claimed the import.</summary>
-    public void Begin()
+    /// <param name="wasOwner">False after another owner. That one may have begun a new copy, which lacks what the old one had.</param>
+    public void Begin(bool wasOwner)
     {
         timeouts.EndSilence();
-        if (State.Copied == 0)
+        if (State.Copied == 0 || !wasOwner)
             _caughtUpAt = 0;
     }
 

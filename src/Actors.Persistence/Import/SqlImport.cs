@@ -173,11 +173,12 @@ internal sealed class SqlImport
     /// <summary>Each run has its own token, so that no delayed command of an earlier one is applied.</summary>
     private async Task RunAsync(ImportTarget journal, CancellationToken stop)
     {
+        var wasOwner = _progress.State.Owner == _token;
         var token = Random.Shared.NextInt64(1, long.MaxValue);
         var state = await new ImportWriter(journal.Client, token).ClaimAsync(_plan.Options.Switch).ConfigureAwait(false);
         Volatile.Write(ref _token, token);
         var run = new ImportRun(_sql, journal, token, _progress.State = state);
-        _progress.Begin();
+        _progress.Begin(wasOwner);
         ScanSoon();
         while (run.State.Phase is ImportPhase.Importing && !_progress.ShowsOtherOwner(token, state.Beats))
         {

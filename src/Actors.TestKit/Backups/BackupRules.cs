@@ -47,6 +47,9 @@ internal sealed class BackupRules(SimCluster cluster, SimBucket bucket, CauseCha
     /// <summary>Null in a run without increments.</summary>
     public IncrementRules? Increments { get; init; }
 
+    /// <summary>Null in a run with a wrong clock.</summary>
+    public BackupAges? Ages { get; set; }
+
     public void Check()
     {
         Increments?.Check();
@@ -69,6 +72,8 @@ internal sealed class BackupRules(SimCluster cluster, SimBucket bucket, CauseCha
                 cluster.Simulation.Fail("A Cluster Knows Its Backups", $"{manifest.Id} takes {manifest.TwinBackup} for a twin's");
             cluster.Simulation.Reached(Checked);
         }
+
+        Ages?.Check(Kept.LastOrDefault(), Increments?.Kept.LastOrDefault());
     }
 
     private bool HasAllChunks(Manifest manifest) => manifest.Chunks.All(name => bucket.Files.ContainsKey($"{manifest.ChunkFolder}/{name}"));

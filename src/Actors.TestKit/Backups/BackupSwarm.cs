@@ -84,6 +84,8 @@ internal sealed class BackupSwarm : WholeNodeSwarm
         foreach (var name in _cluster.Settings.InitialNodes)
             _cluster.Add(name.Value);
         _cluster.Require("The Cluster Begins", () => _cluster.Running.All(each => MapOf(each.Node, Orders) is not null) ? null : "no map");
+        var areClocksRight = !plan.Events.Any(each => each.Kind is FaultKind.ClockJump or FaultKind.ClockDrift);
+        _rules.Ages = areClocksRight ? new BackupAges(_cluster, _bucket, _chains) : null;
         _simulation.Execute(plan);
         _accidents = _random.Chance(0.4) ? 0 : 0.4 * _random.NextDouble();
         for (var end = _simulation.Now + Duration; _simulation.Now < end; _rules.Check())

@@ -27,6 +27,7 @@ internal sealed class CauseChains(Simulation simulation, IReadOnlyList<string> p
             if (await KeysOf(node, link.Part).PutAsync(link.Key, "").ConfigureAwait(false) is not { Outcome: Outcome.Ok })
                 return;
             link.Answer = ++Answers;
+            link.AnsweredAt = simulation.Now;
         }
     }
 
@@ -45,8 +46,14 @@ internal sealed class CauseChains(Simulation simulation, IReadOnlyList<string> p
             simulation.Fail("A Backup Is One Moment", $"{backup} has {last}, and lacks {first}");
     }
 
+    /// <summary>When the first write was answered that a backup lacks. Null when it has all.</summary>
+    public TimeSpan? FirstMissing(IEnumerable<(string Part, string Key)> entries) =>
+        _links.ExceptBy(entries, link => (link.Part, link.Key)).Min(link => link.AnsweredAt);
+
     private sealed record Link(string Part, string Key, int Begun)
     {
         public int Answer { get; set; } = int.MaxValue;
+
+        public TimeSpan? AnsweredAt { get; set; }
     }
 }

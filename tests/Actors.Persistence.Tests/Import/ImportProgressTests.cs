@@ -25,6 +25,23 @@ public sealed class ImportProgressTests
         Assert.StartsWith("it has read no row for 61 s", progress.Report("n1", runs: true).Trouble);
     }
 
+    [Theory]
+    [InlineData(true, 30.0), InlineData(false, null)]
+    public void The_lag_grows_through_a_new_claim_and_is_unknown_after_another_owner(bool wasOwner, double? lag)
+    {
+        var progress = new ImportProgress(new SqlImportOptions(), [], new SqlTimeouts(_clock), _clock, NoLogger.Instance)
+        {
+            State = new ImportState { Phase = ImportPhase.Importing, Copied = 5 },
+        };
+        progress.CaughtUp(_clock.Seconds);
+        _clock.Seconds += 30;
+        Assert.Null(progress.Report("n1", runs: false).LagSeconds);
+
+        progress.Begin(wasOwner);
+
+        Assert.Equal(lag, progress.Report("n1", runs: true).LagSeconds);
+    }
+
     [Fact]
     public async Task Only_a_scan_gets_more_time_than_the_driver_gives_and_more_after_a_timeout()
     {

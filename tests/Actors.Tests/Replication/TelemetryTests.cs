@@ -75,6 +75,37 @@ public sealed class TelemetryTests
         cut.End();
     }
 
+    [Theory, Gate]
+    [InlineData(Protocol.PrimaryBackup, ViewAuthority.Self, 0)]
+    [InlineData(Protocol.PrimaryBackup, ViewAuthority.Directory, 1)]
+    [InlineData(Protocol.Chain, ViewAuthority.Directory, 0)]
+    [InlineData(Protocol.Chain, ViewAuthority.Directory, 1)]
+    public void The_lag_of_a_cut_off_member_is_true_or_absent_until_it_is_back(Protocol protocol, ViewAuthority authority, int place)
+    {
+        var id = new GroupId($"lagging-{(int)protocol}-{(int)authority}-{place}");      // the meters of ended stories still report
+        using var story = new Story(3, s => s with { Id = id, Protocol = protocol, Authority = authority }).Begin();
+        story.Simulation.RunFor(TimeSpan.FromMilliseconds(300));
+        var (leader, away) = (story.Primary, story.Backups[place]);
+        var cut = story.Simulation.Network.Isolate(away);
+
+        var writers = story.Backups.Where(node => node != away).Append(leader).ToList();
+        writers.ForEach(node => story.Put(node, $"{node}", "1"));
+        var lags = Enumerable.Range(0, 30).Select(_ => LagAfter(milliseconds: 200)).ToList();
+        cut.End();
+
+        Assert.NotNull(lags[0]);
+        Assert.All(lags, lag => Assert.True(lag is null || lag >= writers.Count, $"{lag}"));
+        Assert.Null(lags[^1]);
+        Assert.Equal(0, LagAfter(milliseconds: 15_000));
+
+        long? LagAfter(int milliseconds)
+        {
+            story.Simulation.RunFor(TimeSpan.FromMilliseconds(milliseconds));
+            using var figures = new Figures(id.Value);
+            return figures.Count("actors.member.lag", away) > 0 ? figures.Of("actors.member.lag", away) : null;
+        }
+    }
+
     [Fact]
     public void Durations_bring_buckets_that_fit_the_alarms_to_the_exporter_of_an_application()
     {
@@ -215,11 +246,11 @@ public sealed class TelemetryTests
         }
 
         /// <summary>The number of replicas that have reported <paramref name="name"/>.</summary>
-        public int Count(string name)
+        public int Count(string name, NodeId member = default)
         {
             _listener.RecordObservableInstruments();
             lock (_values)
-                return _values.Count(v => v.Key.Name == name);
+                return _values.Count(v => v.Key.Name == name && (member.IsNone || v.Key.Member == member.Value));
         }
 
         public void Dispose() => _listener.Dispose();

@@ -116,12 +116,15 @@ export function healthOfBroadcast(group) {
 /** The condition of an edge, as a tone and a few words. */
 export const healthOfEdge = edge => edge.state === "serving" ? ["good", "complete"] : ["warn", `${edge.name} is ${edge.state}`];
 
-/** How many log entries a member lacks that it should have by now: what is on its way at this moment does not count. */
+/** How many log entries a member lacks that it should have by now: what is on its way at this moment does not count. Null without a leader. */
 export function lagOf(group, member) {
-  const leader = group.members.find(each => leads(each.role));
-  if (!leader || !serves(member.role) || member === leader)
+  const leader = group.members.filter(each => leads(each.role)).sort((a, b) => b.epoch - a.epoch)[0];
+  if (!serves(member.role) || member === leader)
     return 0;
-  const lag = leader.lastIndex - member.lastIndex;
+  if (!leader)
+    return null;
+  // Entries of another epoch may not be the leader's, unless they are committed.
+  const lag = leader.lastIndex - (member.lastEpoch === leader.lastEpoch ? member.lastIndex : member.commitIndex);
   return lag > Math.max(20, group.entriesPerSecond / 2) ? lag : 0;
 }
 

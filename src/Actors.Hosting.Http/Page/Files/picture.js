@@ -103,7 +103,8 @@ export class Picture {
   #drawGroup(group) {
     const members = group.members.map(member => {
       const lag = lagOf(group, member);
-      return { node: member.node, role: member.role, lag, text: lag ? `${count(lag)} behind` : ROLES[member.role] ?? member.role };
+      const text = lag ? `${count(lag)} behind` : ROLES[member.role] ?? member.role;
+      return { node: member.node, role: member.role, lag, text: lag === null ? "lag unknown" : text };
     });
     const serving = members.filter(member => serves(member.role));
     const leader = members.find(member => leads(member.role));

@@ -119,7 +119,17 @@ internal sealed partial class ChainReplica : DirectedReplica
         AdvanceCommit();        // commits entries that waited while the tail had to be silent
         if (UsesLeases)
             _meter.Lease(ReadsHere);
+        if (IsHead && _serving)
+            MeasureLagOfChain();
     }
+
+    // The head hears only its successor. Of the later members, it knows that they have what is committed.
+    private void MeasureLagOfChain() => _meter.Lag(
+    [
+        .. from member in View!.Members.Skip(1)
+           let held = member == Successor ? Math.Max(_successorProgress!.Match, _commit) : _commit
+           select (member.Node, _log.Last.Index - held),
+    ]);
 
     protected override KnownLevels LevelKnown => KnownLevels.Common(base.LevelKnown, _successorProgress?.LevelKnown ?? base.LevelKnown);
 

@@ -50,7 +50,7 @@ internal sealed class ReplicaMeter
         Meter.CreateObservableGauge("actors.queue.size", () => Each(r => Interlocked.Read(ref r._pendingBytes)), "By", "Bytes of the writes at the primary that wait for their commit");
         Meter.CreateObservableGauge("actors.backlog.items", BacklogItems, "{item}", "The backlog at the leader, by its lists");
         Meter.CreateObservableGauge("actors.backlog.age", BacklogAges, "s", "How long the oldest overdue item has waited");
-        Meter.CreateObservableGauge("actors.member.lag", Lags, "{entry}", "Entries of the primary's log that a member does not have on disk yet");
+        Meter.CreateObservableGauge("actors.member.lag", Lags, "{entry}", "Entries of the leader's log that a member has not confirmed");
         Meter.CreateObservableGauge(
             "actors.tokens.usage",
             () => Living.Items.Select(r => new Measurement<double>(r._tokenUsage, r._tags)), null,

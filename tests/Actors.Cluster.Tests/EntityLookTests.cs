@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Actors.Cluster.Tests.Soak;
+using Akka.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -32,7 +34,7 @@ public sealed class EntityLookTests(EntityLookTests.Shop shop, ITestOutputHelper
         Assert.Contains(shown, Has("""^messages +\w{16} .* message to desks 'stuck' +look-do """));
         Assert.Contains(await LinesAsync("entity", "show", "desks", "stuck"), Has("message from tickets 'stuck'"));
 
-        var parked = shown.Single(line => line.StartsWith("parked", StringComparison.Ordinal)).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var parked = Array.Find(shown, Has("^parked"))!.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var group = shown[0].Split(' ')[^1];
         Assert.Equal(["1"], await LinesAsync("backlog", "drop", "parked", "--group", group, "--id", parked[1]));
     }
@@ -44,7 +46,7 @@ public sealed class EntityLookTests(EntityLookTests.Shop shop, ITestOutputHelper
         await shop.Tickets["listed-01"].Ask(new Do("erase"));
 
         await shop.RunAsync("entity", "show", "tickets", "listed-no").FailsInOneLineAsync(1, "tickets 'listed-no' has stored nothing");
-        await shop.RunAsync("entity", "list", "ticket").FailsInOneLineAsync(1, "there are desks, tickets");
+        await shop.RunAsync("entity", "list", "ticket").FailsInOneLineAsync(2, "there are desks, tickets");
 
         Assert.Equal(["desks", "tickets"], await LinesAsync("entity", "list"));
         var ids = await LinesAsync("entity", "list", "tickets", "--prefix", "listed-");
@@ -134,7 +136,7 @@ public sealed class EntityLookTests(EntityLookTests.Shop shop, ITestOutputHelper
             builder.AddActors("shop", shop => shop
                 .AddEntity<Ticket>("tickets")
                 .AddEntity<Desk>("desks", new() { Role = "nobody" })
-                .ConfigureAkka(akka => akka.AddHocon(Hocon, Akka.Hosting.HoconAddMode.Prepend)));
+                .ConfigureAkka(akka => akka.AddHocon(Hocon, HoconAddMode.Prepend)));
             _app = builder.Build();
             await _app.StartAsync();
         }
@@ -151,8 +153,10 @@ public sealed class EntityLookTests(EntityLookTests.Shop shop, ITestOutputHelper
         {
             using (CallerContext.Of("user", "eve").Enter())
                 await Tickets[id].Ask(new Do("stuck"));
-            await Eventually.TrueAsync("the timer is parked", async () =>
-                (await RunAsync("backlog", "--entity", "tickets", id).SucceedsAsync()).Output.Contains("parked", StringComparison.Ordinal));
+            await Patiently.UntilAsync("a parked timer", HasParkedAsync);
+
+            async Task<bool> HasParkedAsync() =>
+                (await RunAsync("backlog", "--entity", "tickets", id).SucceedsAsync()).Output.Contains("parked", StringComparison.Ordinal);
         }
 
         internal Task<CommandResult> RunAsync(params string[] arguments) => NodeProgram.RunAsync(_folder.Path, [.. arguments, "--at", Url]);

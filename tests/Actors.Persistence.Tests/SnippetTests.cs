@@ -54,6 +54,8 @@ public sealed partial class SnippetTests
         class Board;
         """;
 
+    private const string GivenOrder = "public abstract class Order : Entity<string>; public record Placed(string Customer);";
+
     private const string GivenForCache = """
         partial class Program
         {
@@ -82,7 +84,9 @@ public sealed partial class SnippetTests
         "docs/develop/persistence.md",
         "Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Akka.Persistence "
         + "Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
-    [InlineData("docs/develop/projections.md", "Actors.Persistence.Projections Akka.Persistence Npgsql System.Data.Common")]
+    [InlineData("docs/develop/personal-data.md", "Microsoft.AspNetCore.Builder")]
+    [InlineData(
+        "docs/develop/projections.md", "Actors.Persistence.Projections Akka.Persistence Npgsql System.Data.Common", Given + GivenOrder)]
     [InlineData("docs/develop/simulator.md", "Actors.Simulator Actors.TestKit Xunit")]
     [InlineData(
         "docs/develop/state-machines.md", "Actors.Replication.Operations Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Xunit")]
@@ -99,8 +103,8 @@ public sealed partial class SnippetTests
     [InlineData("src/Actors.Application/README.md")]
     [InlineData("src/Actors.TestKit/README.md", "Actors.TestKit")]
     [InlineData("README.md")]
-    public void The_snippets_of_a_page_compile_and_drop_no_result(string page, string ownNamespace = "") =>
-        Assert.All(Compiled(ManualPage.Read(page), ownNamespace), snippet => Assert.Empty(
+    public void The_snippets_of_a_page_compile_and_drop_no_result(string page, string ownNamespace = "", string given = Given) =>
+        Assert.All(Compiled(ManualPage.Read(page), ownNamespace, given), snippet => Assert.Empty(
             from statement in snippet.SyntaxTree.GetRoot().DescendantNodes().OfType<ExpressionStatementSyntax>()
             where statement.Expression is AwaitExpressionSyntax
                 && Result().IsMatch($"{snippet.GetTypeInfo(statement.Expression).Type}")
@@ -126,9 +130,18 @@ public sealed partial class SnippetTests
     [InlineData("src/Actors.TestKit/README.md", "Actors.TestKit")]
     [InlineData("src/Actors.HttpCache/README.md", "Actors.HttpCache", GivenForCache)]
     [InlineData("src/Actors.HttpCache/migration.md", "Actors.HttpCache", GivenForCache)]
-    public void The_snippets_of_a_released_page_compile_without_a_warning(string page, string ownNamespace = "", string given = Given)
+    public void The_snippets_of_a_released_page_compile_without_a_warning(string page, string ownNamespace = "", string given = Given) =>
+        RequireNoWarning("8a3f2af", page, ownNamespace, given);
+
+    [LongTheory]
+    [InlineData("docs/develop/entities.md", "Xunit")]
+    [InlineData("docs/develop/projections.md", "Actors.Persistence.Projections Akka.Persistence Npgsql System.Data.Common")]
+    public void The_entities_and_projections_of_the_last_release_compile_without_a_warning(string page, string ownNamespace) =>
+        RequireNoWarning("da6a42f0", page, ownNamespace, Given);
+
+    private static void RequireNoWarning(string commit, string page, string ownNamespace, string given)
     {
-        string[] arguments = ["-C", ManualPage.FileOf("."), "show", $"8a3f2af:{page}"];
+        string[] arguments = ["-C", ManualPage.FileOf("."), "show", $"{commit}:{page}"];
         using var git = Process.Start(new ProcessStartInfo("git", arguments) { RedirectStandardOutput = true })!;
         Assert.All(Compiled(git.StandardOutput.ReadToEnd(), ownNamespace, given), snippet =>
             RequireNone(snippet.GetDiagnostics(), DiagnosticSeverity.Warning));

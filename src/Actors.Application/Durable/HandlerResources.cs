@@ -15,7 +15,8 @@ internal sealed class HandlerResources(IServiceProvider? services)
 
     public IServiceProvider OpenScope()
     {
-        _scope ??= services?.CreateAsyncScope() ?? throw new InvalidOperationException("the handler needs services: set EntityTest.Services");
+        _scope ??= services?.CreateAsyncScope()
+            ?? throw new InvalidOperationException("the handler needs services: set EntityTest.Services");
         return _scope.Value.ServiceProvider;
     }
 

@@ -191,7 +191,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         return events.Memory;
     }
 
-    /// <summary>Null when the commit can be stored. Until all members are upgraded, it loses the contexts of its backlog for that.</summary>
+    /// <summary>Null when the commit can be stored. Until all members are upgraded, its backlog gets no context.</summary>
     private async ValueTask<Decision?> RequireUpgradeAsync(PendingCommit changes)
     {
         var subject = changes.Erases ? "an erasure" : "the context of a message, a timer or an effect";

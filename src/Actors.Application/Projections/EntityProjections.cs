@@ -9,7 +9,7 @@ using Akka.Persistence.Query;
 
 namespace Actors;
 
-/// <summary>Lets a <see cref="StateMachine{TCommand, TReply}"/> get a command for each event and erasure of entities, exactly once.</summary>
+/// <summary>Lets a <see cref="StateMachine{TCommand, TReply}"/> get a command for each event and erasure, exactly once.</summary>
 /// <typeparam name="TEntity">The class of the entities.</typeparam>
 /// <typeparam name="TCommand">The command of the state machine.</typeparam>
 [SuppressMessage("Design", "CA1033:Interface methods should be callable by child types", Justification = "The methods are internal.")]
@@ -38,7 +38,8 @@ public abstract class DatabaseProjection<TEntity>(DbDataSource database) : Datab
     protected abstract Task HandleAsync(IReadOnlyList<ProjectedEvent> changes, DbTransaction transaction, CancellationToken cancellation);
 
     /// <inheritdoc/>
-    protected sealed override Task HandleAsync(IReadOnlyList<EventEnvelope> events, DbTransaction transaction, CancellationToken cancellation) =>
+    protected sealed override Task HandleAsync(
+        IReadOnlyList<EventEnvelope> events, DbTransaction transaction, CancellationToken cancellation) =>
         HandleAsync([.. events.Select(envelope => (ProjectedEvent)envelope.Event)], transaction, cancellation);
 }
 

@@ -54,15 +54,18 @@ internal static class EntityEndpoints
         await request.Context.AnswerAsync(page);
     }
 
-    private static Task ShowAsync(ApiRequest request) => AnswerAsync(request, new Query(request.Context, "type", "id"), async (view, type, id) =>
-        await view.ShowAsync(type, id, request.Context.RequestAborted) ?? throw NotFound($"{type} '{id}' has stored nothing"));
+    private static Task ShowAsync(ApiRequest request) =>
+        AnswerAsync(request, new Query(request.Context, "type", "id"), async (view, type, id) =>
+            await view.ShowAsync(type, id, request.Context.RequestAborted)
+            ?? throw new ProblemException(new Problem(404, "record-not-found", $"{type} '{id}' has stored nothing")));
 
     private static Task ListBacklogAsync(ApiRequest request)
     {
         var query = new Query(request.Context, "type", "id", "list", "limit");
         var list = BacklogEndpoints.ListOf(query);
+        var limit = JournalEndpoints.LimitOf(query);
         return AnswerAsync(request, query, async (view, type, id) =>
-            new BacklogDocument(await view.ListBacklogAsync(type, id, list, JournalEndpoints.LimitOf(query), request.Context.RequestAborted)));
+            new BacklogDocument(await view.ListBacklogAsync(type, id, list, limit, request.Context.RequestAborted)));
     }
 
     private static Task ChangeBacklogAsync(ApiRequest request, StepKind step)
@@ -93,11 +96,11 @@ internal static class EntityEndpoints
     {
         var type = query.Required("type", "the name of the entities, as in AddEntity");
         var view = FindView(request) ?? throw NotFound(
-            $"this node has no Entity<TState> in the journal '{request.GroupName}': ask a node of the application, or use 'actors journal'");
+            $"this node has no Entity<TState> in the journal '{request.GroupName}': ask another node, or use 'actors journal'");
         return view.Types.Contains(type)
             ? (view, type)
             : throw NotFound($"this node has no Entity<TState> with the name '{type}': there are {string.Join(", ", view.Types)}");
     }
 
-    private static ProblemException NotFound(string detail) => new(new Problem(404, "entity-not-found", detail));
+    private static ProblemException NotFound(string detail) => new(Problem.NoSuchGroup(detail));
 }

@@ -31,7 +31,7 @@ internal static class BacklogCommand
 
     private static Option<string[]> EntityOption() => new("--entity")
     {
-        Description = "Only the items of one entity, and the messages to and from it. --group then names its journal [default: persistence]",
+        Description = "Only the items of one entity, and the messages to and from it. --group then names another journal",
         HelpName = "TYPE ID",
         Arity = new ArgumentArity(2, 2),
         AllowMultipleArgumentsPerToken = true,
@@ -42,7 +42,8 @@ internal static class BacklogCommand
         if (context.Parsed.GetValue(entity) is not [var type, var id])
             return new Backlog($"{context.Path}/backlog", Query: "");
         string[] others = ["--keyspace", "--id", "--to"];
-        var given = context.Parsed.CommandResult.Children.OfType<OptionResult>().Where(each => !each.Implicit).Select(each => each.Option.Name);
+        var given = context.Parsed.CommandResult.Children.OfType<OptionResult>().Where(each => !each.Implicit)
+            .Select(each => each.Option.Name);
         if (given.Intersect(others).FirstOrDefault() is { } other)
             throw new CommandException(ExitCode.Usage, $"--entity and {other} cannot both be given");
         var journal = given.Contains("--group") ? context.Group : JournalCommand.DefaultJournal;

@@ -12,7 +12,7 @@ internal static class EntityCommand
     private const string None = "-";
     private const double ShowSeconds = 60;
 
-    public static Command Create(Terminal terminal) => new("entity", "The entities of an application: their states, and what waits for them")
+    public static Command Create(Terminal terminal) => new("entity", "The entities of an application: their states and backlogs")
     {
         List(terminal),
         Show(terminal),

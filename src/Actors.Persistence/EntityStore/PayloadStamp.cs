@@ -20,8 +20,9 @@ internal readonly record struct PayloadStamp(string Context, long Erasure)
     public static (PayloadStamp Stamp, ReadOnlyMemory<byte> Payload) Split(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ByteReader(bytes);
-        if (bytes.IsEmpty || PayloadCodec.ReadPayloadHeader(ref reader).Serializer != PayloadCodec.Stamped)
+        if (bytes.Length < sizeof(int) || reader.Int32() != PayloadCodec.Stamped)
             return (None, bytes);
+        _ = reader.Text();      // the manifest
         var stamp = None;
         ReadOnlyMemory<byte> payload = default;
         for (var field = new FieldReader(bytes[^reader.Remaining..]); field.Next();)

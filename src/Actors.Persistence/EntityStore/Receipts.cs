@@ -160,7 +160,7 @@ internal sealed class Receipts
         foreach (var (key, _) in rows)
         {
             state.Delete(key);
-            if (state.Get(key[first.Length..]) is not null)
+            if (state.Get(key.AsSpan(first.Length)) is not null)
                 state.Put(key[first.Length..], Erased);
         }
 

@@ -66,7 +66,8 @@ internal static class WaitingItems
             let space = EntitySpace.Of(journal, Encoding.UTF8.GetBytes(id))
             where id != address.PersistenceId && new Inbox(space).CountFrom(address) > 0
             from item in ItemsOf(space, new Inbox(space).After(0).Take(JournalMachine.MaxSteps))
-            where Parcel.Decode(item.Row.Command) is { Kind: ParcelKind.Message } parcel && parcel.From.PersistenceId == address.PersistenceId
+            let parcel = Parcel.Decode(item.Row.Command)
+            where parcel.Kind is ParcelKind.Message && parcel.From.PersistenceId == address.PersistenceId
             select item;
     }
 

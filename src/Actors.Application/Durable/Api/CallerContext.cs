@@ -9,7 +9,7 @@ using Actors.Wire;
 namespace Actors;
 
 /// <summary>A few texts that say who has asked, such as the user and the tenant. They are stored with the events of an entity.</summary>
-/// <remarks>It travels with each <c>Ask</c> of an <see cref="Entity{TState}"/>, and on through its asks, messages, timers and effects.</remarks>
+/// <remarks>It travels with each <c>Ask</c> of an entity, and on through its asks, messages, timers and effects.</remarks>
 public sealed record CallerContext
 {
     /// <summary>The limit of its JSON, in UTF-8.</summary>
@@ -29,7 +29,7 @@ public sealed record CallerContext
     /// <summary>The context without a value. It adds no byte to a request or an event.</summary>
     public static CallerContext Empty { get; } = new(ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal), json: "");
 
-    /// <summary>The context that an <c>Ask</c> from this code would have. In a handler, also of an effect, it is that of the request.</summary>
+    /// <summary>The context that an <c>Ask</c> from this code would have. In a handler, it is that of the request.</summary>
     public static CallerContext Current => Ambient.Value ?? Empty;
 
     /// <summary>All values by their names.</summary>
@@ -86,7 +86,8 @@ public sealed record CallerContext
             return Empty;
         try
         {
-            var values = Encoding.UTF8.GetByteCount(json) <= MaxBytes ? JsonSerializer.Deserialize<Dictionary<string, string?>>(json) : null;
+            var fits = Encoding.UTF8.GetByteCount(json) <= MaxBytes;
+            var values = fits ? JsonSerializer.Deserialize<Dictionary<string, string?>>(json) : null;
             if (values is not null && !values.ContainsValue(null))
                 return new CallerContext(Empty._values.AddRange(values!), json);
         }

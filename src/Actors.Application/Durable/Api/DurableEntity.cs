@@ -84,8 +84,8 @@ public abstract class DurableEntity
     [DoesNotReturn]
     protected static Exception Refuse(string reason) => throw new CommandRejectedException(reason);
 
-    /// <summary>Removes all events so far, the snapshots, the timers and the stored replies. The state is the initial one at once.</summary>
-    /// <remarks>Messages and effects are still delivered, but their returns and results are dropped. A later event or timer stays.</remarks>
+    /// <summary>Removes all events so far, the snapshots, the timers and the stored replies. The state is reset at once.</summary>
+    /// <remarks>Messages and effects are still delivered, but their returns and results are dropped. Later events stay.</remarks>
     protected void Erase() => TurnFor().Erase();
 
     /// <summary>Applies an event to the state now, and stores it with the request. Akka's <c>Tagged</c> gives it tags.</summary>

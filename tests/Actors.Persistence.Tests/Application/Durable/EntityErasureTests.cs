@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 using Actors.Durable;
 using Actors.Hosting;
 using Actors.Persistence.EntityStore;
@@ -175,11 +174,7 @@ public sealed class EntityErasureTests : NotebookTest
 
         static void Declare(ActorsBuilder app) => AddErrands(app.AddEntity<Notebook>("books", shards: 2).AddProjection<Shelf>("shelf"));
 
-        string[] KindsInFiles()
-        {
-            var files = Directory.GetFiles(cluster.Folder, "*", SearchOption.AllDirectories).Select(ReadShared).ToList();
-            return Array.FindAll(kinds, kind => files.Exists(file => file.AsSpan().IndexOf(Encoding.UTF8.GetBytes(markers[kind])) >= 0));
-        }
+        string[] KindsInFiles() => Array.FindAll(kinds, kind => StoredFiles.With(cluster.Folder, markers[kind]).Count > 0);
     }
 
     [Fact]
@@ -221,25 +216,10 @@ public sealed class EntityErasureTests : NotebookTest
     private static Task<EntityAnswer> AskWithClockAheadAsync(DiaryApp app, string steps)
     {
         var id = RequestId.New() with { Time = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds() };
-        var attempt = new EntityRequest { Id = id, Payload = EntityHost.Of(app.System).Messages.Write(new Script(steps)), NeedsReceipt = true };
+        var payload = EntityHost.Of(app.System).Messages.Write(new Script(steps));
+        var attempt = new EntityRequest { Id = id, Payload = payload, NeedsReceipt = true };
         var envelope = new Akka.Cluster.Sharding.ShardingEnvelope("ann", attempt);
         return Akka.Actor.Futures.Ask<EntityAnswer>(app.Get<Entities<Notebook>>().Region, envelope);
-    }
-
-    // The store may remove a file at any time.
-    private static byte[] ReadShared(string path)
-    {
-        try
-        {
-            using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-            using var copy = new MemoryStream();
-            file.CopyTo(copy);
-            return copy.ToArray();
-        }
-        catch (IOException) when (!File.Exists(path) || new FileInfo(path).Length == 0)
-        {
-            return [];
-        }
     }
 
     private async Task<List<string>> QueriedAsync()

@@ -1,7 +1,5 @@
 using System.Data.Common;
-using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
-using Actors.Replication;
 using Actors.Typed;
 using Akka.Configuration;
 using Akka.Persistence.Query;
@@ -148,7 +146,8 @@ public sealed class EntityProjectionTests : NotebookTest
 
     private sealed class Table() : DatabaseProjection<Notebook>(Database)
     {
-        public static DbDataSource Database { get; } = SqliteFactory.Instance.CreateDataSource("Data Source=books;Mode=Memory;Cache=Shared");
+        public static DbDataSource Database { get; } =
+            SqliteFactory.Instance.CreateDataSource("Data Source=books;Mode=Memory;Cache=Shared");
 
         public static async Task<object?> RunAsync(DbConnection connection, string sql, DbTransaction? transaction = null)
         {

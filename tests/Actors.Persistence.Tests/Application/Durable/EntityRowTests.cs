@@ -115,9 +115,15 @@ public sealed class EntityRowTests
         var start = await Journal.Entities.ReadStartAsync("a");
         var mark = new ByteWriter();
         await Journal.AddEventsAsync(mark, [(ErasureMark.Create(timestamp: 1), [])]);
-        var erasure = new EntityCommit { PersistenceId = "a"u8.ToArray(), Head = start.Head, Highest = start.Highest, Events = mark.Memory };
-        erasure.FirstEvent = start.Highest + 1;
-        erasure.Erasure = start.Highest + 1;
+        var erasure = new EntityCommit
+        {
+            PersistenceId = "a"u8.ToArray(),
+            Head = start.Head,
+            Highest = start.Highest,
+            FirstEvent = start.Highest + 1,
+            Events = mark.Memory,
+            Erasure = start.Highest + 1,
+        };
         await Journal.Entities.CommitAsync("a", erasure);
         Assert.True((await Journal.Entities.ReadStartAsync("a")).IsErasing);
 

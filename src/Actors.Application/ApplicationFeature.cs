@@ -5,6 +5,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using static Actors.Wire.AkkaInternals;
 
@@ -43,6 +44,12 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
     };
 
     public override void RequireServices(IServiceProvider services, Config hocon) => _ = TellLimit.In(hocon);
+
+    // The host starts its web server after the node.
+    public override Task<string?> WhyStartingAsync(ActorSystem system) => Task.FromResult(
+        services.GetService<IHostApplicationLifetime>() is { ApplicationStarted.IsCancellationRequested: false }
+            ? "the application still starts"
+            : null);
 
     public override void Configure(AkkaConfigurationBuilder akka)
     {

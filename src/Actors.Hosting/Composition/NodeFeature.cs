@@ -33,6 +33,9 @@ internal abstract class NodeFeature
 
     /// <summary>Why this process must fail its probes, although its groups work; usually null.</summary>
     public virtual string? WhyShutOut(ActorSystem system) => null;
+
+    /// <summary>Why the feature cannot serve yet; usually null. Nobody asks any more once the node has served.</summary>
+    public virtual Task<string?> WhyStartingAsync(ActorSystem system) => Task.FromResult<string?>(null);
 }
 
 /// <summary>What a feature does in one stage of the start.</summary>

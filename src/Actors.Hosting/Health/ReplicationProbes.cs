@@ -27,7 +27,8 @@ public static class ReplicationProbes
         if (IHostedNode.Of(system) is not ReplicationExtension node)
             return await ClientHealth.Ready(system).ConfigureAwait(false);
         var fault = OutOfMemory.HasHappened ? OutOfMemory.Line : NodePlan.WhyShutOut(system);
-        return ResultOf(fault is not null ? [fault] : await node.Probes.WhyNotServingAsync().ConfigureAwait(false));
+        var reasons = fault is not null ? [fault] : await node.Probes.WhyNotServingAsync().ConfigureAwait(false);
+        return ResultOf(reasons.Count > 0 ? reasons : await FirstReadiness.Of(system).WhyNotYetAsync().ConfigureAwait(false));
     }
 
     internal static async Task<HealthCheckResult> CanStopAsync(ActorSystem system) =>

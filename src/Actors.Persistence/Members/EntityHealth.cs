@@ -23,6 +23,9 @@ internal sealed class EntityHealth(ExtendedActorSystem system) : IExtension
     private int _badRounds;
     private volatile string? _trouble;
 
+    /// <summary>True while a member keeps new entities from starting.</summary>
+    public bool HasLackingMember => _trouble is not null;
+
     public static EntityHealth Of(ActorSystem system) => system.WithExtension<EntityHealth, Id>();
 
     public void Start() => IHostedNode.Of(system).Node.Jobs.Repeat("look for the coordinators of entities", Interval, _ => ReviewAsync());

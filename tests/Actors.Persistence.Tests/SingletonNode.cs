@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Actors.Hosting;
+using Actors.Persistence.Tests.Application;
 using Actors.Persistence.Tests.NamedTypes;
 using Actors.Persistence.Tests.NewAkka;
 using Akka.Actor;
@@ -19,6 +20,7 @@ internal static class SingletonNode
         [RollOutNode.Command, .. var rest] => RollOutNode.RunAsync(rest),
         [BlockingNode.Command, .. var rest] => BlockingNode.RunAsync(rest),
         [RenamedAkkaNode.Command, .. var rest] => RenamedAkkaNode.RunAsync(rest),
+        [CarelessProgram.Command, .. var rest] => CarelessProgram.RunAsync(rest),
         _ => RunAsync(args),
     };
 

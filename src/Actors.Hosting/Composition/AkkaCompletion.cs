@@ -4,6 +4,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Actors.Hosting;
 
@@ -17,8 +18,17 @@ internal sealed class AkkaCompletion : IHostedService
         _ = services.GetRequiredService<SetupCloser>();     // it releases the data folder if the plan fails
         var akka = services.GetService<AkkaConfigurationBuilder>()
             ?? throw new ConfigurationException("the services have no actor system: call AddAkka, or AddActors for a new application");
-        var plan = planner(akka, services);
-        PlanHosting.StartFirst(akka, () => akka.WithActors((system, _) => RequireCompleted(system, akka)).WithPlan(plan));
+        try
+        {
+            var plan = planner(akka, services);
+            PlanHosting.StartFirst(akka, () => akka.WithActors((system, _) => RequireCompleted(system, akka)).WithPlan(plan));
+        }
+        catch (Exception e) when (RefusedStart.IsRefusal(e))
+        {
+            RefusedStart.Mark(e);
+            services.GetRequiredService<RefusedStart>().Log(services.GetRequiredService<ILoggerFactory>(), e);
+            throw;
+        }
     }
 
     /// <summary>Extends the plan that the builder has from the application's own calls.</summary>
@@ -29,7 +39,7 @@ internal sealed class AkkaCompletion : IHostedService
     {
         if (services.Any(service => service.ServiceType == typeof(AkkaCompletion)))
             return;
-        services.AddNodeServices().AddSingleton<AkkaCompletion>();
+        RefusedStart.AddTo(services.AddNodeServices().AddSingleton<AkkaCompletion>());
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService, AkkaCompletion>(all => all.GetRequiredService<AkkaCompletion>()));
         services.AddOptions<HealthCheckServiceOptions>().Configure<AkkaCompletion>((_, _) => { });
         var system = services.LastOrDefault(service => service.ServiceType == typeof(ActorSystem));

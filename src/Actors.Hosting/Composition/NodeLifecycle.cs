@@ -37,6 +37,7 @@ internal sealed class NodeLifecycle(ExtendedActorSystem system) : IExtension
             }
             catch (Exception e)
             {
+                RefusedStart.Mark(e);
                 _failure = ExceptionDispatchInfo.Capture(e);
                 throw;
             }
@@ -89,7 +90,16 @@ internal sealed class NodeLifecycle(ExtendedActorSystem system) : IExtension
             var name = KeyedGroup.TextOf(due.Feature.GetType());
             _log.Debug("stage {0}: {1} starts", due.Step.Stage, name);
             var time = Stopwatch.StartNew();
-            await due.Step.RunAsync(system).ConfigureAwait(false);
+            try
+            {
+                await due.Step.RunAsync(system).ConfigureAwait(false);
+            }
+            catch (Exception e)
+            {
+                RefusedStart.Mark(e);
+                throw;
+            }
+
             _log.Debug("stage {0}: {1} has started in {2} ms", due.Step.Stage, name, time.ElapsedMilliseconds);
         }
     }

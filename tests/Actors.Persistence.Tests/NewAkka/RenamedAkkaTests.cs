@@ -90,6 +90,18 @@ public sealed class RenamedAkkaTests(ITestOutputHelper output) : IDisposable
         Assert.False(Directory.Exists(DataFolder));
     }
 
+    [SkippableFact, Gate]
+    public async Task An_application_that_does_not_catch_this_refusal_ends_with_one_line_and_exit_code_1()
+    {
+        Needs.Unix("for symbolic links");
+        var program = Without("ShardRegion._coordinator").CopyProgramTo(Directory.CreateDirectory(Path.Combine(_folder, "program")).FullName);
+
+        var (exitCode, _, error) = await CarelessProgram.EndOfAsync(program, _folder, DiaryApp.NodeSettings(0, Ports.Free(1), _folder));
+
+        Assert.Equal(1, exitCode);
+        Assert.StartsWith($"{VersionNames.OfAkka} lacks ShardRegion._coordinator", Assert.Single(error.Split('\n')));
+    }
+
     [LongFact]
     public async Task A_process_that_makes_the_single_calls_is_refused_too()
     {

@@ -11,6 +11,7 @@ namespace Actors.Node.Commands;
 internal static class ClientCommand
 {
     public const string DefaultNode = "http://127.0.0.1:8081";
+    public const string AtVariable = "ACTORS_AT";
     public const string DefaultGroup = "default";
     public const double DefaultTimeoutSeconds = 15.0;
 
@@ -21,7 +22,7 @@ internal static class ClientCommand
         var group = new Option<string>("--group")
         { Description = "The replicated group", DefaultValueFactory = _ => defaultGroup, HelpName = "NAME" };
         var keyspace = new Option<string?>("--keyspace") { Description = "The keyspace, instead of a group", HelpName = "NAME" };
-        var at = AtOption($"Base URLs of nodes, with the prefix of an application, separated by commas; the first one that answers is used [default: {DefaultNode} and the other nodes of its 'actors up']");
+        var at = AtOption($"Base URLs of nodes, with the prefix of an application, separated by commas; the first one that answers is used [default: {AtVariable}, or {DefaultNode} and the other nodes of its 'actors up']");
         var timeout = NumberOption.Create("--timeout", "How long to wait for the answer of a node, in seconds", otherwise: timeoutSeconds, min: 0.001, max: 86_400.0, helpName: "SECONDS");
         var certs = CertsOption();
         var token = new Option<string?>("--token") { Description = $"The token that the nodes require [default: {ClientIdentity.TokenVariable}, or the one in --certs]", HelpName = "TOKEN" };
@@ -90,6 +91,7 @@ internal static class ClientCommand
     /// <summary>The base URLs to try. Without <c>--at</c>, these are all nodes of the cluster, so that a command works although one node was killed.</summary>
     public static IReadOnlyList<Uri> Nodes(Terminal terminal, string? at)
     {
+        at ??= Environment.GetEnvironmentVariable(AtVariable) is { Length: > 0 } variable ? variable : null;
         if (at is null)
         {
             var first = new Uri(DefaultNode);

@@ -64,6 +64,10 @@ internal sealed class ClientIdentity
             request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", _token);
     }
 
+    /// <summary>True for an address, for a forwarded port, and for a name of the certificate with a domain, such as a namespace.</summary>
+    private static bool IsOtherNameOf(X509Certificate2 certificate, string host) =>
+        IPAddress.IsValid(host) || host == "localhost" || certificate.MatchesHostname(host.Split('.')[0], allowCommonName: false);
+
     /// <summary>True for a node's certificate from an authority that names no address, because the address changes.</summary>
     private bool FitsAnyAddress(X509Certificate2? certificate) =>
         certificate is not null && _trusted!.NeedsAuthority(certificate)
@@ -74,7 +78,7 @@ internal sealed class ClientIdentity
         var lacksHost = errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch);
         var refusal = _trusted is null && errors is SslPolicyErrors.None ? null      // this machine trusts it
             : _trusted is null ? $"no trusted certificates are known: give --certs DIR or {CertsVariable}"
-            : lacksHost && !(IPAddress.IsValid(host) && FitsAnyAddress(certificate))
+            : lacksHost && !(FitsAnyAddress(certificate) && IsOtherNameOf(certificate!, host))
                 ? $"{PinnedCertificates.NameOf(certificate!)} is for another host"
             : _trusted.Refusal(certificate, chain?.ChainPolicy.ExtraStore ?? [], isNode: lacksHost);
         Refusal = refusal;

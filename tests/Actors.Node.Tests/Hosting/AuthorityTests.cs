@@ -133,6 +133,9 @@ public sealed class AuthorityTests : RealTimeTest
     [InlineData(Wildcard, "shop-0.shop.default.svc", null)]
     [InlineData(Wildcard, "127.0.0.1", null)]
     [InlineData(Wildcard, "[::1]", null)]
+    [InlineData(Wildcard, "localhost", null)]
+    [InlineData(Wildcard + ",DNS:shop", "shop.other.svc.cluster.local", null)]
+    [InlineData(Wildcard + ",DNS:shop", "bank.other.svc.cluster.local", "CN=node is for another host")]
     [InlineData(Wildcard, "bank.default.svc", "CN=node is for another host")]
     [InlineData(Wildcard + ",IP:127.0.0.2", "127.0.0.1", "CN=node is for another host")]
     public async Task A_command_checks_a_host_name_and_an_address_if_the_certificate_has_one(string names, string host, string? refusal)

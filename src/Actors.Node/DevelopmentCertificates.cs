@@ -47,9 +47,8 @@ internal sealed class DevelopmentCertificates(string folder)
         var trusted = new StringBuilder();
         foreach (var (name, hosts) in nodes)
         {
-            var now = DateTimeOffset.UtcNow;
             var names = hosts.Union(authority is null ? Everywhere : [name, .. Everywhere]);
-            var (certificate, key) = Issue(name, names, now - ClockSkew, now + time, authority);
+            var (certificate, key) = Issue(name, names, time, authority);
             WriteSecret(name + ".key", key);
             File.WriteAllText(FileOf(name + ".pem"), certificate);
             trusted.Append(certificate).Append('\n');
@@ -73,13 +72,9 @@ internal sealed class DevelopmentCertificates(string folder)
         if (!File.Exists(FileOf(TrustFile)))
             throw new IOException($"there is no {FileOf(TrustFile)}: name the nodes too, or the folder with their certificates");
         using var authority = ReadAuthority();
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={name}, OU={CallsOnly.Unit}", key, HashAlgorithmName.SHA256);
-        var now = DateTimeOffset.UtcNow;
-        using var certificate = Sign(request, [CertificateTrust.ClientAuth], now - ClockSkew, now + time, authority);
-        var pem = PemEncoding.WriteString(authority is null ? CallsOnly.PemLabel : "CERTIFICATE", certificate.RawData) + "\n";
+        var (pem, key) = IssueCallsOnly(name, time, authority);
         Directory.CreateDirectory(own);
-        WriteSecret(Path.Combine(name, NodeIdentity.Client + ".key"), key.ExportPkcs8PrivateKeyPem());
+        WriteSecret(Path.Combine(name, NodeIdentity.Client + ".key"), key);
         File.WriteAllText(Path.Combine(own, NodeIdentity.Client + ".pem"), pem);
         if (authority is null)
             File.AppendAllText(FileOf(NodeIdentity.TrustedFile), $"\n{name}:\n{pem}");
@@ -108,6 +103,34 @@ internal sealed class DevelopmentCertificates(string folder)
     public static (string Certificate, string Key) SelfSigned(
         string name, IEnumerable<string> hosts, DateTimeOffset from, DateTimeOffset to) =>
         Issue(name, hosts, from, to, authority: null);
+
+    /// <summary>A node's certificate and its key in PEM, valid for <paramref name="time"/> from now.</summary>
+    public static (string Certificate, string Key) Issue(
+        string name, IEnumerable<string> hosts, TimeSpan time, X509Certificate2? authority) =>
+        Issue(name, hosts, DateTimeOffset.UtcNow - ClockSkew, DateTimeOffset.UtcNow + time, authority);
+
+    /// <summary>A <see cref="CallsOnly"/> certificate and its key in PEM.</summary>
+    public static (string Certificate, string Key) IssueCallsOnly(string name, TimeSpan time, X509Certificate2? authority)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"CN={name}, OU={CallsOnly.Unit}", key, HashAlgorithmName.SHA256);
+        var now = DateTimeOffset.UtcNow;
+        using var certificate = Sign(request, [CertificateTrust.ClientAuth], now - ClockSkew, now + time, authority);
+        var pem = PemEncoding.WriteString(authority is null ? CallsOnly.PemLabel : "CERTIFICATE", certificate.RawData) + "\n";
+        return (pem, key.ExportPkcs8PrivateKeyPem());
+    }
+
+    /// <summary>The certificate of a new authority, and its key, in PEM.</summary>
+    public static (string Certificate, string Key) NewAuthority(string name)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority(0));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow - 2 * ClockSkew, DateTimeOffset.UtcNow + AuthorityTime);
+        return (certificate.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem());
+    }
 
     private static (string Certificate, string Key) Issue(
         string name, IEnumerable<string> hosts, DateTimeOffset from, DateTimeOffset to, X509Certificate2? authority)
@@ -152,14 +175,9 @@ internal sealed class DevelopmentCertificates(string folder)
 
     private void CreateAuthority()
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=Actors development authority", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority(0));
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
-        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
-        using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow - 2 * ClockSkew, DateTimeOffset.UtcNow + AuthorityTime);
-        WriteSecret(AuthorityKeyFile, key.ExportPkcs8PrivateKeyPem());
-        File.WriteAllText(FileOf(CertificateTrust.AuthoritiesFile), certificate.ExportCertificatePem() + "\n");
+        var (certificate, key) = NewAuthority("Actors development authority");
+        WriteSecret(AuthorityKeyFile, key);
+        File.WriteAllText(FileOf(CertificateTrust.AuthoritiesFile), certificate);
     }
 
     private string FileOf(string name) => Path.Combine(folder, name);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using Actors.Node.Example;
+using Actors.Node.Kubernetes;
 using Actors.Node.Network;
 
 namespace Actors.Node.Commands;
@@ -44,7 +45,7 @@ internal static class CommandOverview
         Section.Of("Run nodes", terminal,
         [
             NodeCommand.Create, NodesCommand.Create, StartCommand.Create, StopCommand.Create, RestartCommand.Create,
-            CertsCommand.Create, TokenCommand.Create,
+            CertsCommand.Create, TokenCommand.Create, KubernetesCommand.Create,
         ]),
         Section.Of("Groups and keyspaces", terminal,
         [

@@ -41,6 +41,9 @@ internal sealed class NodeClient : IDisposable
     /// <summary>The base URLs of all nodes that this client may ask.</summary>
     public IReadOnlyList<Uri> Nodes => _nodes;
 
+    /// <inheritdoc cref="ClientIdentity.Refusal"/>
+    public string? CertificateRefusal => _identity.Refusal;
+
     /// <summary>The node that answered last.</summary>
     public Uri Preferred => _nodes[_preferred];
 

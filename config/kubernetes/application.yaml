@@ -53,6 +53,7 @@ spec:
           startupProbe: { httpGet: { port: 8080, path: /healthz/live }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 60 }
           livenessProbe: { httpGet: { port: 8080, path: /healthz/live }, timeoutSeconds: 5, failureThreshold: 6 }
           readinessProbe: { httpGet: { port: 8080, path: /healthz/serving }, periodSeconds: 2, timeoutSeconds: 5 }
+          lifecycle: { preStop: { exec: { command: [sleep, "5"] } } }      # until the Service has stopped sending to the pod
           volumeMounts:
             - { name: config, mountPath: /mnt/config, readOnly: true }
             - { name: certs, mountPath: /mnt/certs, readOnly: true }

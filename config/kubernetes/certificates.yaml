@@ -25,7 +25,7 @@ kind: Certificate
 metadata: { name: store }
 spec:
   secretName: store-tls
-  dnsNames: ["*.store-peers", store-peers, store]
+  dnsNames: ["*.store-peers", store-peers, store, localhost]
   usages: [digital signature, server auth, client auth]
   renewBefore: 840h                   # 35 days, before the nodes warn
   privateKey: { algorithm: ECDSA }

@@ -1,4 +1,6 @@
-# The nodes with disks. docs/operate/kubernetes.md explains the steps.
+# The nodes with disks. Prefer the chart in config/chart: docs/operate/kubernetes.md says how to move to it.
+# These manifests need certificates.yaml, and the secret store-token with the key 'token'. After the first start, set cluster-id.
+# Begin a roll-out only while all pods are ready. After a rollback, delete the pods that still have the bad release.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: store }
@@ -9,7 +11,7 @@ data:
       node = ${POD_NAME}
       address = "["${POD_IP}"]:4051"    # for IPv4 and IPv6
       direct.port = 4052
-      http { host = ${POD_IP}, port = 8081 }
+      http { host = "::", port = 8081 }  # also on loopback, for kubectl port-forward
       data-directory = /mnt/data/node
       tls.folder = /mnt/certs
       seeds = ["store-peers:4051"]
@@ -46,6 +48,8 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: store }
 spec:
+  # Change it here, because an apply undoes 'kubectl scale'. Never remove it: the next apply would leave one pod.
+  # To shrink, run 'actors nodes decommission' first, and delete the claims of those pods afterwards.
   replicas: 3
   serviceName: store-peers
   podManagementPolicy: Parallel       # the first pod alone would never become ready
@@ -68,6 +72,7 @@ spec:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             - { name: ACTORS_CERTS, value: /mnt/certs }
+            - { name: ACTORS_AT, value: "https://localhost:8081" }
           ports: [{ containerPort: 4051 }, { containerPort: 4052 }, { containerPort: 8081 }]
           resources: { requests: { cpu: 500m, memory: 1Gi }, limits: { memory: 1Gi } }
           securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
@@ -80,7 +85,7 @@ spec:
           lifecycle:
             preStop:
               # Waits while a group needs this node, and leaves 30 s for the stop. It cannot prevent the stop.
-              # The certificate does not name the pod's own address.
+              # In the first 5 s, the Services stop sending to the pod.
               exec:
                 command:
                   - timeout
@@ -88,8 +93,8 @@ spec:
                   - sh
                   - -c
                   - |
-                    case $POD_IP in *:*) host="[$POD_IP]" ;; *) host=$POD_IP ;; esac
-                    until curl -fsk "https://$host:8081/healthz/can-stop"; do sleep 1; done
+                    sleep 5
+                    until curl -fsk "https://localhost:8081/healthz/can-stop"; do sleep 1; done
           volumeMounts:
             - { name: data, mountPath: /mnt/data }
             - { name: config, mountPath: /mnt/config, readOnly: true }

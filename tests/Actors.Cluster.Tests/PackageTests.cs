@@ -120,6 +120,9 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
             ["my-shop.csproj", "Tests/my-shop.Tests.csproj"],
             Read("my-shop.slnx").Descendants("Project").Attributes("Path").Select(path => path.Value));
         Assert.Equal("../my-shop.csproj", Read("Tests/my-shop.Tests.csproj").Descendants("ProjectReference").Attributes().Single().Value);
+        var chart = Path.Combine(SourceTree.Root, "config", "chart");
+        Assert.All(Directory.GetFiles(chart, "*", SearchOption.AllDirectories), file =>
+            Assert.Equal(File.ReadAllText(file), File.ReadAllText(_scratch.File($"my-shop/chart/{Path.GetRelativePath(chart, file)}"))));
 
         XDocument Read(string file) => XDocument.Load(_scratch.File($"my-shop/{file}"));
     }
@@ -152,8 +155,8 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
             await shell.RunAsync($"grep -q -m 1 '{shown}' <(curl -sN -m 30 http://127.0.0.1:8081/v1/live)").SucceedsAsync();
         }
 
-        var production = await shell.RunAsync("ulimit -c 0; dotnet bin/Debug/*/My.Shop.dll");
-        Assert.NotEqual(0, production.ExitCode);
+        var production = await shell.RunAsync("dotnet bin/Debug/*/My.Shop.dll");
+        Assert.Equal(1, production.ExitCode);
         Assert.Contains("is refused in the environment 'Production'", production.Output, StringComparison.Ordinal);
     }
 

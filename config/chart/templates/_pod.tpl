@@ -1,0 +1,128 @@
+{{/* The pod of a node. */}}
+{{- define "actors.pod" -}}
+{{- $name := .Release.Name }}
+{{- $hasRestoreVolume := eq (include "actors.restoreFrom" .) "/mnt/restore" -}}
+metadata:
+  labels: { app: {{ $name }} }
+  annotations:
+    actors/settings: {{ include "actors.settings" . | sha256sum | quote }}
+    kubectl.kubernetes.io/default-container: node
+    {{- range $key, $value := .Values.podAnnotations }}
+    {{ quote $key }}: {{ quote $value }}
+    {{- end }}
+spec:
+  serviceAccountName: {{ $name }}
+  automountServiceAccountToken: false
+  terminationGracePeriodSeconds: 60
+  {{- include "actors.podDefaults" . | nindent 2 }}
+  {{- if .Values.onePodPerMachine }}
+  affinity:
+    podAntiAffinity:
+      requiredDuringSchedulingIgnoredDuringExecution:
+        - { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: {{ $name }} } } }
+  {{- end }}
+  # A strict rule would exclude machines without a zone.
+  topologySpreadConstraints:
+    - topologyKey: topology.kubernetes.io/zone
+      maxSkew: 1
+      whenUnsatisfiable: ScheduleAnyway
+      labelSelector: { matchLabels: { app: {{ $name }} } }
+  {{- if .Values.zoneFromLabels }}
+  initContainers:
+    - name: zone
+      image: {{ quote .Values.image }}
+      command: [actors, kubernetes, zone, $(MACHINE), /mnt/zone/zone.conf]
+      env: [{ name: MACHINE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }]
+      {{- include "actors.toolResources" . | nindent 6 }}
+      {{- include "actors.containerSecurity" . | nindent 6 }}
+      volumeMounts:
+        - { name: zone, mountPath: /mnt/zone }
+        - { name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
+  {{- end }}
+  containers:
+    - name: node
+      image: {{ quote .Values.image }}
+      {{- if not .Values.application }}
+      command: [actors]
+      args: [node, --config, /mnt/config/node.conf]
+      {{- end }}
+      env:
+        - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+        - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+        # The job records it after the first start. Pods with empty disks then never begin a second cluster.
+        - { name: CLUSTER_ID, valueFrom: { configMapKeyRef: { name: {{ $name }}-cluster, key: id, optional: true } } }
+        - { name: ACTORS_CERTS, value: /mnt/certs }
+        - { name: ACTORS_AT, value: "https://localhost:8081" }
+        {{- if .Values.application }}
+        - { name: ACTORS_CONFIG, value: /mnt/config/node.conf }
+        - { name: ASPNETCORE_HTTP_PORTS, value: "8080" }
+        {{- end }}
+        {{- range .Values.env }}
+        - {{ toJson . }}
+        {{- end }}
+      {{- if or .Values.backup.credentials .Values.envFrom }}
+      envFrom:
+        {{- with .Values.backup.credentials }}
+        - secretRef: { name: {{ quote . }} }
+        {{- end }}
+        {{- range .Values.envFrom }}
+        - {{ toJson . }}
+        {{- end }}
+      {{- end }}
+      ports: [{ containerPort: 4051 }, { containerPort: 4052 }, { containerPort: 8081 }{{ if .Values.application }}, { containerPort: 8080 }{{ end }}]
+      resources: {{ toJson .Values.resources }}
+      {{- include "actors.containerSecurity" . | nindent 6 }}
+      terminationMessagePolicy: FallbackToLogsOnError
+      startupProbe:
+        { httpGet: { scheme: HTTPS, port: 8081, path: /healthz/live }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 150 }
+      # It needs no quorum, so an outage restarts no pod.
+      livenessProbe: { httpGet: { scheme: HTTPS, port: 8081, path: /healthz/live }, timeoutSeconds: 5, failureThreshold: 6 }
+      readinessProbe: { httpGet: { scheme: HTTPS, port: 8081, path: /healthz/serving }, periodSeconds: 2, timeoutSeconds: 5 }
+      # The web server stays open until the Services have stopped sending to it.
+      lifecycle: { preStop: { exec: { command: [sleep, "5"] } } }
+      volumeMounts:
+        - { name: data, mountPath: /mnt/data }
+        - { name: config, mountPath: /mnt/config, readOnly: true }
+        - { name: certs, mountPath: /mnt/certs, readOnly: true }
+        - { name: tmp, mountPath: /tmp }
+        {{- if .Values.zoneFromLabels }}
+        - { name: zone, mountPath: /mnt/zone, readOnly: true }
+        {{- end }}
+        {{- if include "actors.hasKey" . }}
+        - { name: backup-key, mountPath: /mnt/backup-key, readOnly: true }
+        {{- end }}
+        {{- if include "actors.backupClaim" . }}
+        - { name: backups, mountPath: /mnt/backups }
+        {{- end }}
+        {{- if $hasRestoreVolume }}
+        - { name: restore, mountPath: /mnt/restore, readOnly: true }
+        {{- end }}
+  volumes:
+    - { name: config, configMap: { name: {{ $name }} } }
+    - name: certs
+      projected:
+        sources:
+          - secret: { name: {{ $name }}-tls }
+          - secret: { name: {{ $name }}-token }
+          - secret: { name: {{ $name }}-tokens, items: [{ key: tokens, path: tokens }] }
+    - { name: tmp, emptyDir: {} }
+    {{- if .Values.zoneFromLabels }}
+    - { name: zone, emptyDir: {} }
+    # Only the init container can talk to Kubernetes.
+    - name: account
+      projected:
+        sources:
+          - serviceAccountToken: { path: token, expirationSeconds: 600 }
+          - configMap: { name: kube-root-ca.crt }
+          - downwardAPI: { items: [{ path: namespace, fieldRef: { fieldPath: metadata.namespace } }] }
+    {{- end }}
+    {{- if include "actors.hasKey" . }}
+    - { name: backup-key, secret: { secretName: {{ $name }}-backup-key } }
+    {{- end }}
+    {{- with include "actors.backupClaim" . }}
+    - { name: backups, persistentVolumeClaim: { claimName: {{ quote . }} } }
+    {{- end }}
+    {{- if $hasRestoreVolume }}
+    - { name: restore, persistentVolumeClaim: { claimName: {{ quote .Values.restore.claim }}, readOnly: true } }
+    {{- end }}
+{{- end }}

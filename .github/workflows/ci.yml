@@ -35,17 +35,20 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - name: Let root use the checkout of the runner
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
 
-  # Each Saturday, and on request.
+  # Each Saturday, and on request. The part 'kubernetes' needs cgroup v1, which these runners lack.
   long:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     strategy:
       fail-fast: false
       matrix:
-        part: [tests, sweeps, upgrades, failover, faults, busy, akka, kubernetes, dns, nginx, wine, qemu, sites, conformance, museum]
+        part: [tests, sweeps, upgrades, failover, faults, busy, akka, dns, nginx, wine, qemu, sites, conformance, museum]
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:

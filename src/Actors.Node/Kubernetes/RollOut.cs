@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Actors.Hosting.Http;
-using Actors.Node.Commands;
 
 namespace Actors.Node.Kubernetes;
 

@@ -26,7 +26,8 @@ public sealed partial class ManualTests
     {
         var folder = ManualPage.FileOf("config");
         var files = Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
-            .Select(file => Path.GetRelativePath(folder, file).Replace('\\', '/'));
+            .Select(file => Path.GetRelativePath(folder, file).Replace('\\', '/'))
+            .Select(file => file.StartsWith("chart/", StringComparison.Ordinal) ? "chart" : file);
         RequireAll("config/README.md", files.Where(file => file != "README.md").Select(file => $"]({file})"));
     }
 

@@ -74,6 +74,9 @@ public sealed class Simulation : IDisposable
     /// <summary>How good the hints of the membership service are.</summary>
     public HintFaults HintFaults { get => Hints.Faults; set => Hints.Faults = value; }
 
+    /// <summary>True for a node whose disk the fault plan may not wipe or damage now.</summary>
+    internal Func<NodeId, bool> SparesDisk { get; set; } = _ => false;
+
     internal SearchCounts Searches { get; private set; }
 
     internal World World { get; }

@@ -38,6 +38,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
     private readonly BacklogAges _ages;
     private readonly BankClients _clients;
     private readonly IncrementRules? _increments;
+    private readonly LoneMember _loneMember;
     private readonly SimPayments _payments;
     private readonly NodeId _wrongClock;
     private readonly Recovery _recovery;
@@ -57,6 +58,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
         var increments = new IncrementRules(cluster, _bucket);
         _increments = IncrementRules.AreOn(_simulation) ? increments : null;
         _ages = new BacklogAges(_simulation);
+        _loneMember = new LoneMember(cluster, new GroupId(Vault));
         cluster.Settings = DrawSettings(commit);
         var releases = _simulation.RandomFor("releases");
         var first = releases.Chance(0.5) ? AppRelease.Random : AppRelease.Everywhere;
@@ -117,6 +119,8 @@ internal sealed class BankSwarm : WholeNodeSwarm
         var isChain = _random.Chance(0.25);
         var settings = SimSettings.Of(Any([3, 3, 4])).WithKeyspace(BankAccount.Keyspace, 1 + _random.Next(2), Change).WithCopies(
             Vault, group => isChain ? group with { Protocol = Protocol.Chain } : Change(group));
+        if (isChain)
+            _simulation.SparesDisk = _loneMember.HasOnlyCopy;
         var accounts = settings.Keyspaces[0];
         if (accounts.Shards == 1 && _simulation.RandomFor("order").Chance(0.5))
             accounts = accounts with { IsSorted = true };
@@ -125,7 +129,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
         return settings with
         {
             Keyspaces = [accounts],
-            Parts = parts => _ages.Watch(states.Watch(SimSettings.WithPatientRoot(Scheduled(parts)))),
+            Parts = parts => _loneMember.Watch(_ages.Watch(states.Watch(SimSettings.WithPatientRoot(Scheduled(parts))))),
         };
 
         NodeParts Scheduled(NodeParts parts) =>
@@ -345,6 +349,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
     }
 
     /// <summary>A view of two with a damaged log waits for an operator. After a minute, the operator replaces that disk.</summary>
+    /// <remarks>The operator also helps a chain that has lost the disk of its <see cref="LoneMember"/>.</remarks>
     private void RequireWithRepair(string property, Func<string?> flaw)
     {
         TimeSpan? repairAt = _simulation.Now + TimeSpan.FromMinutes(1);
@@ -353,7 +358,9 @@ internal sealed class BankSwarm : WholeNodeSwarm
             if (_simulation.Now > repairAt)
             {
                 repairAt = null;
-                foreach (var damaged in Statuses().Where(status => status.Role is ReplicaRole.OutOfService).Take(1))
+                var statuses = Statuses();
+                _loneMember.AcceptLossIfWiped(Awake[0].Admin, statuses);
+                foreach (var damaged in statuses.Where(status => status.Role is ReplicaRole.OutOfService).Take(1))
                     _cluster[damaged.Node.Value].StartEmpty();
             }
 

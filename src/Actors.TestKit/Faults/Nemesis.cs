@@ -68,6 +68,8 @@ internal sealed class Nemesis(Simulation simulation, Func<NodeId> leader, Func<F
         var node = simulation.Node(targets[0]);
         if (!node.IsUp && item.Kind is FaultKind.Crash or FaultKind.Pause or FaultKind.Suspend or FaultKind.Wipe)
             return;     // the node is already down
+        if (item.Kind is FaultKind.Wipe or FaultKind.BitRot && simulation.SparesDisk(node.Id))
+            return;
         _counts[item.Kind] = _counts.GetValueOrDefault(item.Kind) + 1;
         simulation.Note((item with { Targets = targets }).ToString().Trim());
         if (Begin(item, node, targets) is not { } end)

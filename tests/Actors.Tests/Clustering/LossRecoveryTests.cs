@@ -41,6 +41,31 @@ public sealed class LossRecoveryTests
     }
 
     [Fact]
+    public void A_chain_whose_only_member_loses_its_disk_waits_for_an_operator_and_says_so()
+    {
+        var settings = SimSettings.Of(3).WithCopies("chain", group => group with { Protocol = Protocol.Chain });
+        using var cluster = new SimCluster(1, settings).Begin();
+        var (chain, admin) = (new GroupId("chain"), cluster["n2"].Admin);
+        cluster.Write("kept");
+        cluster.Simulation.Network.Drops = (_, message) => message is Append append && append.Group.Name == chain;
+        cluster.Require("One Member Is Left", () => Head() is { Members.Count: 1 } ? null : "there are more");
+        var lone = cluster[Head()!.Node.Value];
+        admin = cluster.Running.First(member => member != lone).Admin;
+
+        lone.StartEmpty();
+        cluster.Simulation.Network.Drops = null;
+        cluster.Wait(60);
+
+        Assert.Null(Head());
+        Assert.EndsWith("actors accept-loss --group chain", Assert.Single(cluster.Await(admin.ExamineAsync()).Troubles).Line);
+        cluster.Await(admin.AcceptLossAsync(cluster.Await(admin.PlanLossAsync(chain))));
+        cluster.Settle();
+        cluster.ShouldRead("kept");
+
+        ReplicaStatus? Head() => cluster.Await(admin.StatusAsync(chain)).FirstOrDefault(ReplicaStatus.Leads);
+    }
+
+    [Fact]
     public void The_last_round_names_a_group_that_still_waits()
     {
         var settings = SimSettings.Of(3).WithCopies("chain", group => group with { Protocol = Protocol.Chain });

@@ -76,7 +76,7 @@ internal sealed class ClusterWatch(
         if (since < long.MaxValue)
         {
             _rows.RemoveAll(row => row.Second >= since || row.Second <= now - SampleFile.Seconds);
-            _rows.AddRange(TimeLine.Merge([.. names.Select(name => Of(name).Samples.Where(sample => sample.Second >= since))]));
+            _rows.AddRange(TimeLine.Merge(names, [.. names.Select(name => Of(name).Samples.Where(sample => sample.Second >= since))]));
         }
 
         if (recordings.Any(each => each.Recording?.Moments.Count > 0))

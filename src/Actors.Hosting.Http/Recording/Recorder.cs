@@ -24,6 +24,7 @@ internal sealed class Recorder : IDisposable
     private readonly ConcurrentDictionary<string, long> _heardAt = [];      // when each group last heard from its leader, on the stopwatch
     private readonly ConcurrentDictionary<string, bool> _followed = [];     // chains in which this node is not the head: every member reports its commits
     private readonly Queue<Moment> _moments = [];
+    private readonly string[]?[] _leaders = new string[SampleFile.Seconds][];       // by the second, in the same places as in the file
     private readonly Lock _sampling = new();
     private bool _isDisposed;
     private int _elections;
@@ -54,6 +55,13 @@ internal sealed class Recorder : IDisposable
 
     /// <summary>The file with the samples.</summary>
     public string FilePath { get; }
+
+    /// <summary>The samples after the second <paramref name="after"/>, with their leaders. Oldest first.</summary>
+    public IReadOnlyList<Sample> SamplesAfter(long after) =>
+    [
+        .. SampleFile.Read(FilePath, after, _time.GetUtcNow().ToUnixTimeSeconds())
+            .Select(sample => sample with { Leaders = _leaders[sample.Second % SampleFile.Seconds] ?? [] }),
+    ];
 
     /// <summary>The changes of roles after <paramref name="after"/>, in milliseconds since 1970. Oldest first.</summary>
     public IReadOnlyList<Moment> MomentsAfter(long after)
@@ -92,12 +100,15 @@ internal sealed class Recorder : IDisposable
             return;
         _second = second;
         _lag = 0;
+        var leaders = ReplicaMeter.LagSourcesOf(_node);
+        _leaders[second % SampleFile.Seconds] = leaders?.Select(leader => leader.Value).ToArray();
         _listener.RecordObservableInstruments();
+        var lag = leaders is null ? Sample.UnknownLag : (int)Math.Min(_lag, int.MaxValue);
         var latencies = new int[_latencies.Length];
         for (var step = 0; step < latencies.Length; step++)
             latencies[step] = Interlocked.Exchange(ref _latencies[step], 0);
         _file ??= new SampleFile(FilePath);
-        _file.Add(new Sample(second, latencies, (int)Math.Min(_lag, int.MaxValue), Interlocked.Exchange(ref _elections, 0), Interlocked.Exchange(ref _kicks, 0)));
+        _file.Add(new Sample(second, latencies, lag, Interlocked.Exchange(ref _elections, 0), Interlocked.Exchange(ref _kicks, 0)));
     }
 
     // The tags of all these instruments begin with the group and the node.

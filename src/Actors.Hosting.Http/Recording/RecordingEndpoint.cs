@@ -17,7 +17,7 @@ internal sealed record NodeRecording(IReadOnlyList<Sample> Samples, IReadOnlyLis
 internal sealed class RecordingEndpoint(Recorder recorder, UpCluster? up = null)
 {
     public NodeRecording After(long second) =>
-        new(SampleFile.Read(recorder.FilePath, second, DateTimeOffset.UtcNow.ToUnixTimeSeconds()), recorder.MomentsAfter(1000 * second), up?.Trial);
+        new(recorder.SamplesAfter(second), recorder.MomentsAfter(1000 * second), up?.Trial);
 
     public Task GetAsync(HttpContext context) =>
         context.AnswerAsync(After(new Query(context, "after").Number("after", 0, long.MaxValue / 1000, 0)));

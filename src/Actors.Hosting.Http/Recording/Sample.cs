@@ -5,13 +5,19 @@ namespace Actors.Hosting.Http.Recording;
 /// <summary>What one node did in one second.</summary>
 /// <param name="Second">The second, since 1970.</param>
 /// <param name="Latencies">The writes that this node committed as a leader, counted by their duration (see <see cref="LatencyCounts"/>).</param>
-/// <param name="Lag">The most log entries that a member of a group that this node leads was behind.</param>
+/// <param name="Lag">The most log entries that a member of a group that this node leads was behind, or <see cref="UnknownLag"/>.</param>
 /// <param name="Elections">Elections that this node asked for.</param>
 /// <param name="Kicks">Members that this node proposed to leave out.</param>
 internal sealed record Sample(long Second, IReadOnlyList<int> Latencies, int Lag, int Elections, int Kicks)
 {
     /// <summary>The size of a sample in a file.</summary>
     public const int Bytes = 8 + (4 * 3) + (4 * LatencyCounts.Steps);
+
+    /// <summary>The node was a member of a group without a leader. Nodes of earlier releases read it as no lag.</summary>
+    public const int UnknownLag = -1;
+
+    /// <summary>The nodes that led the groups of this node, and so know their lag. The file does not keep them.</summary>
+    public IReadOnlyList<string> Leaders { get; init; } = [];
 
     /// <summary>The writes of this second.</summary>
     public int Writes => Latencies.Sum();

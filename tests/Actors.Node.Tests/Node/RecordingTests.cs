@@ -48,12 +48,45 @@ public sealed class RecordingTests : IDisposable
     [Fact]
     public void The_time_line_has_a_row_for_each_second_that_a_node_recorded()
     {
-        var rows = TimeLine.Merge([[Of(Now, writes: 90), Of(Now + 1, writes: 5)], [Of(Now + 1, writes: 10, step: 40), Of(Now + 2, writes: 0)]]);
+        var rows = TimeLine.Merge(
+            ["n1", "n2"], [[Of(Now, writes: 90), Of(Now + 1, writes: 5)], [Of(Now + 1, writes: 10, step: 40), Of(Now + 2, writes: 0)]]);
         Assert.Equal([Now, Now + 1, Now + 2], rows.Select(row => row.Second));
         Assert.Equal([90, null, 5, 10, null, 0], rows.SelectMany(row => row.Writes));
         Assert.True(rows[1].P50 > rows[0].P50, "the percentiles are those of all writes of the second");
         Assert.Null(rows[2].P99);
         Assert.Equal((7, 2, 4), (rows[1].Lag, rows[1].Elections, rows[1].Kicks));
+    }
+
+    [Fact]
+    public void The_lag_has_a_gap_from_the_death_of_a_leader_until_the_next_one_has_measured()
+    {
+        // The recorder hears the lags of other tests too. So only the gaps are exact.
+        var (clock, self, old) = (new TickingClock(), new NodeId("survivor"), new NodeId("old"));
+        using var recorder = new Recorder(self, File, clock);
+        var meter = new ReplicaMeter(new GroupId("failing-over"), self) { Leader = () => old };
+        Action[] seconds =
+        [
+            () => meter.Role(ReplicaRole.Backup, default),
+            () => { },      // the leader has died, and has no recording of this second
+            () => meter.Leader = () => default,
+            () => meter.Role(ReplicaRole.Candidate, default),
+            () => meter.Role(ReplicaRole.Primary, default),
+            () => meter.Lag([(old, 3)]),
+            () => meter.Role(ReplicaRole.Joining, default),
+        ];
+        foreach (var change in seconds)
+        {
+            change();
+            clock.Second++;
+            clock.Tick(null);
+        }
+
+        meter.End();
+        var sent = RecordingExchange.Unpack(RecordingExchange.Pack(new RecordingEndpoint(recorder).After(0)))!;
+        var rows = TimeLine.Merge([old.Value, self.Value], [[Of(Now, writes: 0)], sent.Samples]);
+
+        Assert.Equal([true, false, false, false, false, true, true], rows.Select(row => row.Lag is not null));
+        Assert.True(rows[0].Lag >= 7 && rows[5].Lag >= 3, $"the lags are {rows[0].Lag} and {rows[5].Lag}");
     }
 
     [Fact]

@@ -156,7 +156,8 @@ function read(second) {
   const row = second === null ? null : cluster.rows.get(second);
   set(chart.hair, { visibility: second === null ? "hidden" : "visible", x1: chart.x(second ?? 0), x2: chart.x(second ?? 0) });
   const facts = !row ? ["no recording"] : [
-    several(writesOf(row), "write"), row.p50 !== null && `p50 ${duration(row.p50)}, p99 ${duration(row.p99)}`, `lag ${count(row.lag)}`,
+    several(writesOf(row), "write"), row.p50 !== null && `p50 ${duration(row.p50)}, p99 ${duration(row.p99)}`,
+    row.lag === null ? "lag unknown" : `lag ${count(row.lag)}`,
     row.elections > 0 && several(row.elections, "election"), row.kicks > 0 && several(row.kicks, "kick"),
   ];
   say(byId("reading"), second === null ? "" : [time(1000 * second), ...facts.filter(fact => fact)].join(" · "));

@@ -94,6 +94,7 @@ internal abstract partial class Replica
         _queries.Begins += KeepAliveDuringMessage;
         _store.Flushing += _ => _meter.Tokens(_applier.TokenUsage);
         _meter.DivergedAt = () => _inspection.Divergences.Present is [var first, ..] ? first.Index : 0;
+        _meter.Leader = () => Leader;
     }
 
     public ITimerScheduler Timers { get; set; } = null!;

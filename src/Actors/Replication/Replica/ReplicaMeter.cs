@@ -29,7 +29,9 @@ internal sealed class ReplicaMeter
         "actors.lost.entries", "{entry}", "Entries of a lossy group that it is known to have gone on without, as counted by the primary that did");
 
     private readonly KeyValuePair<string, object?>[] _tags;
+    private readonly NodeId _node;
     private volatile int _role;
+    private volatile bool _hasMeasuredLag;      // in the present role
     private volatile int _lease = -1;       // -1 where there are no leases
     private double _tokenUsage;
     private long _epoch;
@@ -64,6 +66,7 @@ internal sealed class ReplicaMeter
     public ReplicaMeter(GroupId group, NodeId node)
     {
         _tags = TagsOf(group, node);
+        _node = node;
         Living.Add(this);
         foreach (var counter in (Counter<long>[])[Elections, Kicks, Refusals, Lost])
             counter.Add(0, _tags);      // an alarm on any increase sees the first event only if the series existed before
@@ -78,6 +81,17 @@ internal sealed class ReplicaMeter
     /// <summary>Gives the index of the first divergence, or 0, on any thread.</summary>
     public Func<long> DivergedAt { get; set; } = () => 0;
 
+    /// <summary>Gives the leader that the replica knows, or none, on any thread.</summary>
+    public Func<NodeId> Leader { get; set; } = () => default;
+
+    /// <summary>The nodes that measure the lag in the groups of this member. Null when no node does in one of these groups.</summary>
+    public static IReadOnlyList<NodeId>? LagSourcesOf(NodeId node)
+    {
+        var sources = Living.Items.Where(replica => replica._node == node).Select(replica => replica.LagSource()).OfType<NodeId>();
+        List<NodeId> distinct = [.. sources.Distinct()];
+        return distinct.Exists(source => source.IsNone) ? null : distinct;
+    }
+
     public static void OnDeleted(GroupId group, NodeId node) => GroupDeleted?.Invoke(TagsOf(group, node));
 
     public void Role(ReplicaRole role, Epoch epoch)
@@ -87,6 +101,7 @@ internal sealed class ReplicaMeter
         if (role is ReplicaRole.Primary)
             return;
         Queue(0, 0);
+        _hasMeasuredLag = false;
         _lags = [];
         if (_lease > 0)
             _lease = 0;
@@ -102,7 +117,11 @@ internal sealed class ReplicaMeter
 
     public void Tokens(double usage) => _tokenUsage = usage;
 
-    public void Lag(IReadOnlyList<(NodeId Member, long Entries)> lags) => _lags = lags;
+    public void Lag(IReadOnlyList<(NodeId Member, long Entries)> lags)
+    {
+        _lags = lags;
+        _hasMeasuredLag = true;
+    }
 
     public void Committed(TimeSpan after) => CommitDuration.Record(after.TotalSeconds, _tags);
 
@@ -129,6 +148,15 @@ internal sealed class ReplicaMeter
     public void Refused() => Refusals.Add(1, _tags);
 
     public void End() => Living.Remove(this);
+
+    /// <summary>None while the group has no leader that has measured. Null for a replica that is no member.</summary>
+    private NodeId? LagSource() => (ReplicaRole)_role switch
+    {
+        ReplicaRole.Primary or ReplicaRole.Head => _hasMeasuredLag ? _node : default(NodeId),
+        ReplicaRole.Backup or ReplicaRole.Middle or ReplicaRole.Tail => Leader(),
+        ReplicaRole.Candidate or ReplicaRole.Sealed => default(NodeId),
+        _ => null,
+    };
 
     private static KeyValuePair<string, object?>[] TagsOf(GroupId group, NodeId node) =>
         [new("group", group.Name.Value), new("node", node.Value)];

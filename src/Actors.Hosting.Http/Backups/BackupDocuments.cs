@@ -116,21 +116,20 @@ internal sealed record BackupList(
 }
 
 /// <summary>A <see cref="BackupStatus"/>.</summary>
-/// <param name="AgeSeconds">Of the last good backup, by the clock of this node.</param>
+/// <param name="AgeSeconds">Of the last good backup. Null without one, and while it is unknown.</param>
 internal sealed record BackupState(
     string LastGoodId, DateTimeOffset? LastGoodTime, long? AgeSeconds, double? EverySeconds,
     string Failure, string Running, string AwaitedRestore, string Twin = "", IncrementState? Increments = null, string IgnoredRestore = "")
 {
     public static BackupState Of(BackupStatus status) => new(
-        status.LastGoodId, status.LastGoodTime, AgeOf(status.LastGoodTime), status.Every?.TotalSeconds,
+        status.LastGoodId, status.LastGoodTime, SecondsOf(status.LastGoodAge), status.Every?.TotalSeconds,
         status.Failure, status.Running, status.AwaitedRestore, status.Twin,
         status.IncrementEvery is { TotalSeconds: var every }
-            ? new(every, status.FirstPointTime, status.LastPointTime, AgeOf(status.LastPointTime), status.IncrementFailure)
+            ? new(every, status.FirstPointTime, status.LastPointTime, SecondsOf(status.LastPointAge), status.IncrementFailure)
             : null,
         status.IgnoredRestore);
 
-    private static long? AgeOf(DateTimeOffset? time) =>
-        TimeProvider.System.GetUtcNow() - time is { } age ? Math.Max(0, (long)age.TotalSeconds) : null;
+    private static long? SecondsOf(TimeSpan? age) => (long?)age?.TotalSeconds;
 }
 
 /// <summary>The part of a <see cref="BackupStatus"/> that a node with increments has.</summary>

@@ -81,10 +81,10 @@ internal sealed class BackupEndpoints(IClusterAdmin admin, NodeInfo self, IHostA
         await context.AnswerAsync(await BackupList.OfAsync(Own, context.RequestAborted));
     }
 
-    private Task StatusAsync(HttpContext context)
+    private async Task StatusAsync(HttpContext context)
     {
         _ = new Query(context);
-        return context.AnswerAsync(BackupState.Of(admin.BackupStatus));
+        await context.AnswerAsync(BackupState.Of(await admin.BackupStatusWithAgesAsync()));
     }
 
     private Task ListRunsAsync(HttpContext context)

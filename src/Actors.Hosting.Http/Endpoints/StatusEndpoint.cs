@@ -231,6 +231,7 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
     /// <summary>The status of all groups, or of <paramref name="one"/>.</summary>
     public async Task<StatusDocument> CollectAsync(GroupId? one)
     {
+        var backups = one is null ? admin.BackupStatusWithAgesAsync() : null;
         var health = await ExamineAsync(one);
         var (byNode, byGroup) = (health.Replicas.ToLookup(replica => replica.Node), health.Replicas.ToLookup(replica => replica.Group));
         var nodes = health.Nodes.Select(node => Node(node.Name, byNode[node.Name].FirstOrDefault()) with
@@ -257,7 +258,7 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
             Warnings = health.Warnings is [_, ..] warnings ? warnings : null,
             Transfers = health.Transfers.Count > 0 ? [.. health.Transfers.Select(StateTransferEntry.Of)] : null,
             Retired = health.Retired.Count > 0 ? [.. health.Retired.Select(RetiredEntry.Of)] : null,
-            Backup = one is null && admin.BackupStatus is var backup && backup != new BackupStatus() ? BackupState.Of(backup) : null,
+            Backup = backups is not null && await backups is var backup && backup != new BackupStatus() ? BackupState.Of(backup) : null,
         };
     }
 

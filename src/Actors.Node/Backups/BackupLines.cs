@@ -51,6 +51,8 @@ internal static class BackupLines
     {
         if (state?.AgeSeconds is { } age)
             yield return $"the last good backup, {state.LastGoodId}, is {Duration(age)} old";
+        else if (state?.LastGoodId is [_, ..])
+            yield return $"the last good backup, {state.LastGoodId}, has an unknown age, because too few nodes tell their time";
         else if (state?.EverySeconds is not null)
             yield return "the schedule has made no good backup yet";
         if (state?.Increments is { FirstPointTime: { } first, AgeSeconds: { } pointAge })

@@ -101,4 +101,10 @@ public sealed record BackupStatus
 
     /// <summary>Names a setting <c>actors.restore-*</c> of this node that was not carried out, and what to do; usually empty.</summary>
     public string IgnoredRestore { get; init; } = "";
+
+    /// <summary>The time since <see cref="LastGoodTime"/>. Null without a backup, and while the cluster's time is unknown.</summary>
+    internal TimeSpan? LastGoodAge { get; init; }
+
+    /// <summary>The same for <see cref="LastPointTime"/>.</summary>
+    internal TimeSpan? LastPointAge { get; init; }
 }

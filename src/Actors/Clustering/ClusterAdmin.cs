@@ -31,6 +31,14 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
 
     private LossRecovery Losses => new(self, self.Root?.Metadata, self.Examination);
 
+    async Task<BackupStatus> IClusterAdmin.BackupStatusWithAgesAsync()
+    {
+        if (self.Root?.Backups is not { } backups)
+            return new();
+        await backups.CompareClocksAsync(CancellationToken.None).ConfigureAwait(false);
+        return backups.StatusWithAges;
+    }
+
     public Task<NodeList> NodesAsync(CancellationToken cancellation = default) =>
         Root(cancellation).Metadata.ListAsync().WaitAsync(cancellation);
 

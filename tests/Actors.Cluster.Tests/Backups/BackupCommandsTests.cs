@@ -30,6 +30,7 @@ public sealed class BackupCommandsTests(ITestOutputHelper output) : IDisposable
         await FillAsync(node);
         await node.CommandAsync("backup", "--all", "--to", Target).SucceedsAsync("saved 20 keys");
         await RequireRestorableAsync(node);
+        await node.CommandAsync("status").SucceedsAsync(" s old");
         Assert.Matches(@"(?m)^actors_backup_age_seconds\{.*\} \d", await GetAsync(node, "/metrics"));
     });
 

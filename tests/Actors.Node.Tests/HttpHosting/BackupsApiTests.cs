@@ -55,6 +55,8 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
         await RunAsync("backup --group default");
 
         Assert.Contains($"the last good backup, {id}, is ", await RunAsync("status"));
+        var metrics = await (await _node!.SendAsync("GET /metrics")).Content.ReadAsStringAsync();
+        Assert.Matches(@"(?m)^actors_backup_age_seconds\{.*\} \d", metrics);
         Assert.Equal(id, (await JsonAsync("GET /v1/backups/status")).GetProperty("lastGoodId").GetString());
         Assert.Equal(await RunAsync($"backups list {Root}/own --json"), await RunAsync("backups list --json"));
         Assert.Contains($"{id}  good", await RunAsync("backups check"));

@@ -26,7 +26,7 @@ export const cluster = {
   stuck: [],
   /**
    * @type {?{ageSeconds: ?number, everySeconds: ?number, failure: string, awaitedRestore: string, twin: string, ignoredRestore: string,
-   *   increments: ?{everySeconds: number, firstPointTime: ?string, ageSeconds: ?number, failure: string}}}
+   *   lastGoodId: string, increments: ?{everySeconds: number, firstPointTime: ?string, ageSeconds: ?number, failure: string}}}
    */
   backup: null,
   /** @type {string[]} */

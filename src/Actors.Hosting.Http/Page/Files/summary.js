@@ -65,5 +65,6 @@ function showBackup() {
   }
   set(byId("backup"), { "data-tone": isOverdue ? "warn" : null });
   say(byId("backup"), ageSeconds !== null ? `The last good backup is ${age(ageSeconds)} old.`
+    : cluster.backup?.lastGoodId ? "The age of the last good backup is unknown."
     : isOverdue ? "The schedule has made no good backup yet." : "There is no backup yet.");
 }

@@ -19,6 +19,9 @@ public interface IClusterAdmin
     /// <summary>The last good backup, and what runs now. It needs no quorum.</summary>
     BackupStatus BackupStatus { get; }
 
+    /// <summary>The same with its ages, for which the nodes may be asked for their time.</summary>
+    internal Task<BackupStatus> BackupStatusWithAgesAsync() => Task.FromResult(BackupStatus);
+
     /// <summary>The replicas of all groups and shards. Nodes that do not answer within half a second are missing.</summary>
     Task<IReadOnlyList<ReplicaStatus>> StatusAsync(CancellationToken cancellation = default);
 

@@ -20,6 +20,7 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
     private readonly BackupSchedule _backups = new(parts.Time);
     private readonly BackupSchedule _increments = new(parts.Time);
     private readonly NewestPoint _newest = new(self, metadata.Local, parts.Time);
+    private readonly ClusterTimeEstimate _clusterTime = new(self, parts.Time);
     private readonly long _startedAt = parts.Time.GetTimestamp();
     private string _whyNotRestored = "";
     private bool _hasLoggedIgnoredRestore;
@@ -39,7 +40,19 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
         }
         : StatusOf(record);
 
+    /// <summary>The ages are unknown until <see cref="CompareClocksAsync"/> has heard most nodes once.</summary>
+    public BackupStatus StatusWithAges =>
+        (Status, _clusterTime.Now) switch
+        {
+            ({ LastGoodId: not "" } status, { } now) => _newest.WithAges(status, now),
+            var (status, _) => status,
+        };
+
     public BackupClients NewClients() => new(metadata.Local, parts);
+
+    /// <summary>Asks for the time of the other nodes, if there is a backup whose age needs it.</summary>
+    public Task CompareClocksAsync(CancellationToken stop) =>
+        BackupRecord.In(Copy).LastGoodId is "" ? Task.CompletedTask : _clusterTime.RenewAsync(stop);
 
     private RootCopy Copy => metadata.Local.Copy;
 

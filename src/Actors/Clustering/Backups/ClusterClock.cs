@@ -25,19 +25,36 @@ internal static class ClusterClock
     {
         for (var attempt = 0; attempt < Tries; attempt++)
         {
-            var replicas = await self.ClientOf(ReservedGroups.Root).StatusAsync(ILocalGroups.StatusTimeout, asksAll: true)
-                .WaitAsync(stop).ConfigureAwait(false);
-            var clocks = replicas.Select(replica => replica.WallClock).OfType<DateTimeOffset>().Order().ToList();
-            var members = replicas.Select(replica => replica.Members.Count).DefaultIfEmpty().Max();
-            if (members == 0 || clocks.Count < Quorum.Majority(members))
+            if (await AskAsync(self, stop).ConfigureAwait(false) is not var (clocks, own, _))
                 continue;
-
-            // The node's own answer is as old as the others, even after a pause of the process.
-            var own = replicas.FirstOrDefault(replica => replica.Node == self.Id)?.WallClock ?? self.Time.GetUtcNow();
             var median = clocks[(clocks.Count - 1) / 2];
             return (median, own - median);
         }
 
         throw new OperationFailedException(Outcome.Unavailable, $"too few nodes have told {self.Id} their time: see 'actors status'");
     }
+
+    /// <summary>A time that no minority of late clocks makes late, also when only a majority answers. Null when fewer do.</summary>
+    public static async Task<DateTimeOffset?> TryReadNotLateAsync(ILocalGroups self, CancellationToken stop) =>
+        await AskAsync(self, stop).ConfigureAwait(false) is var (clocks, _, majority)
+            ? clocks[Math.Max(majority - 1, clocks.Count / 2)]
+            : null;
+
+    /// <summary>Null unless a majority answers.</summary>
+    private static async Task<Answers?> AskAsync(ILocalGroups self, CancellationToken stop)
+    {
+        var replicas = await self.ClientOf(ReservedGroups.Root).StatusAsync(ILocalGroups.StatusTimeout, asksAll: true)
+            .WaitAsync(stop).ConfigureAwait(false);
+        var clocks = replicas.Select(replica => replica.WallClock).OfType<DateTimeOffset>().Order().ToList();
+        var members = replicas.Select(replica => replica.Members.Count).DefaultIfEmpty().Max();
+        if (members == 0 || clocks.Count < Quorum.Majority(members))
+            return null;
+
+        // The node's own answer is as old as the others, even after a pause of the process.
+        var own = replicas.FirstOrDefault(replica => replica.Node == self.Id)?.WallClock ?? self.Time.GetUtcNow();
+        return new Answers(clocks, own, Quorum.Majority(members));
+    }
+
+    /// <param name="Clocks">The earliest comes first.</param>
+    private sealed record Answers(List<DateTimeOffset> Clocks, DateTimeOffset Own, int Majority);
 }

@@ -30,6 +30,13 @@ internal sealed class NewestPoint(ILocalGroups self, LocalRoot local, TimeProvid
         }
     }
 
+    /// <summary>Adds the ages of the last backup and of the newest point.</summary>
+    public BackupStatus WithAges(BackupStatus status, DateTimeOffset clusterTime) => status with
+    {
+        LastGoodAge = _backup.AgeOf(BackupRecord.In(local.Copy).LastGoodTime, clusterTime),
+        LastPointAge = _point.AgeOf(RecordedDate, clusterTime),
+    };
+
     /// <summary>Asks the other nodes for their time, once for each point that is ahead of this node's clock.</summary>
     public async Task ObserveAsync(CancellationToken stop)
     {

@@ -8,6 +8,16 @@ internal sealed class ObservedDate(TimeProvider time)
     /// <summary>The date, unless clocks that were ahead have given it. Call this regularly, so that each new point is seen soon.</summary>
     public DateTimeOffset Correct(DateTimeOffset date)
     {
+        var seenAt = time.GetUtcNow() - SinceSeen(date);
+        return date - seenAt > ClusterClock.Tolerance ? seenAt : date;
+    }
+
+    /// <summary>The highest age that any clock gives: that of the cluster, or one of this node's two.</summary>
+    public TimeSpan AgeOf(DateTimeOffset date, DateTimeOffset clusterTime) =>
+        new[] { clusterTime - date, time.GetUtcNow() - date, SinceSeen(date) }.Max();
+
+    private TimeSpan SinceSeen(DateTimeOffset date)
+    {
         var last = _last;
         if (last?.Date != date)
         {
@@ -15,8 +25,7 @@ internal sealed class ObservedDate(TimeProvider time)
             _last = last;
         }
 
-        var seenAt = time.GetUtcNow() - time.GetElapsedTime(last.Timestamp);
-        return date - seenAt > ClusterClock.Tolerance ? seenAt : date;
+        return time.GetElapsedTime(last.Timestamp);
     }
 
     private sealed record Observation(DateTimeOffset Date, long Timestamp);

@@ -17,6 +17,7 @@ internal sealed class ClusterMeter
     private readonly LocalRoot _local;
     private readonly ClusterBackups _backups;
     private readonly Action _examine;
+    private readonly Action _compareClocks;
     private volatile ClusterReport? _health;
 
     static ClusterMeter()
@@ -32,23 +33,20 @@ internal sealed class ClusterMeter
             "The share of a group's state that a member has fetched");
         Meter.CreateObservableGauge(
             "actors.store.damaged", () => Living.Items.Select(node => node.Damaged()), null, "1 when a file of the store is damaged");
+        AgeGauge("actors.backup.age", "The age of the last good backup; -1 without one", status => status.LastGoodAge);
         BackupGauge(
-            "actors.backup.age", "s", "The age of the last good backup; -1 without one",
-            (status, now) => now - status.LastGoodTime is { } age ? Math.Max(0, age.TotalSeconds) : -1);
-        BackupGauge(
-            "actors.backup.interval", "s", "actors.backup.every; 0 without a schedule", (status, _) => status.Every?.TotalSeconds ?? 0);
-        BackupGauge(
-            "actors.backup.point.age", "s", "The age of the newest increment or good backup; -1 without one",
-            (status, now) => now - status.LastPointTime is { } age ? Math.Max(0, age.TotalSeconds) : -1);
+            "actors.backup.interval", "s", "actors.backup.every; 0 without a schedule", status => status.Every?.TotalSeconds ?? 0);
+        AgeGauge(
+            "actors.backup.point.age", "The age of the newest increment or good backup; -1 without one", status => status.LastPointAge);
         BackupGauge(
             "actors.backup.point.interval", "s", "actors.backup.increment-every; 0 without increments",
-            (status, _) => status.IncrementEvery?.TotalSeconds ?? 0);
+            status => status.IncrementEvery?.TotalSeconds ?? 0);
         BackupGauge(
-            "actors.backup.failed", null, "1 when the last scheduled backup has failed", (status, _) => status.Failure is "" ? 0 : 1);
+            "actors.backup.failed", null, "1 when the last scheduled backup has failed", status => status.Failure is "" ? 0 : 1);
         BackupGauge(
-            "actors.backup.twin", null, "1 when the target has backups of a cloned cluster", (status, _) => status.Twin is "" ? 0 : 1);
+            "actors.backup.twin", null, "1 when the target has backups of a cloned cluster", status => status.Twin is "" ? 0 : 1);
         BackupGauge(
-            "actors.restore.awaited", null, "1 until actors.restore-from is done", (status, _) => status.AwaitedRestore is "" ? 0 : 1);
+            "actors.restore.awaited", null, "1 until actors.restore-from is done", status => status.AwaitedRestore is "" ? 0 : 1);
     }
 
     public ClusterMeter(ILocalGroups node, Examination examination, LocalRoot local, ClusterBackups backups)
@@ -56,6 +54,7 @@ internal sealed class ClusterMeter
         _node = node;
         _local = local;
         _backups = backups;
+        _compareClocks = node.Jobs.OnDemand("compare the clocks", backups.CompareClocksAsync);
         _examine = node.Jobs.OnDemand("examine the cluster", async stop =>
         {
             _health = await examination.RunAsync(null).WaitAsync(stop).ConfigureAwait(false) with { Replicas = [] };
@@ -85,12 +84,24 @@ internal sealed class ClusterMeter
     }
 
     // Each node reports these from its copy of the root.
-    private static void BackupGauge(string name, string? unit, string description, Func<BackupStatus, DateTimeOffset, double> read) =>
+    private static void BackupGauge(string name, string? unit, string description, Func<BackupStatus, double> read) =>
         Meter.CreateObservableGauge(
             name,
             () => from meter in Living.Items
-                  select new Measurement<double>(read(meter._backups.Status, meter._node.Time.GetUtcNow()), meter.Tag),
+                  select new Measurement<double>(read(meter._backups.Status), meter.Tag),
             unit, description);
+
+    // An unknown age is left out. It never becomes unknown again, so OpenTelemetry keeps no old value but -1.
+    private static void AgeGauge(string name, string description, Func<BackupStatus, TimeSpan?> read) =>
+        Meter.CreateObservableGauge(name, () => Living.Items.SelectMany(meter => meter.Age(read)), "s", description);
+
+    private IEnumerable<Measurement<double>> Age(Func<BackupStatus, TimeSpan?> read)
+    {
+        _compareClocks();
+        var status = _backups.StatusWithAges;
+        var seconds = status.LastGoodId is "" ? -1 : read(status)?.TotalSeconds;
+        return seconds is { } known ? [new(known, Tag)] : [];
+    }
 
     // A series that is left out would keep its last value in OpenTelemetry.
     private Measurement<double> Survives() => new(Collect()?.Weakest?.Survives ?? double.NaN, Tag);

@@ -43,6 +43,25 @@ public sealed class BacklogAgeTests : DiaryStory
         RequireTrueAge("near", sent);
     }
 
+    [Fact, Gate]
+    public void A_message_has_its_true_age_at_a_leader_that_was_suspended()
+    {
+        StopFar();
+        Do("near", "tell far note a");
+        var sent = Cluster.Simulation.Now;
+        RequireTrueAge("near", sent);
+        var leader = Cluster[Leader("near").Node.Value];
+        var sleep = TimeSpan.FromSeconds(5);
+        Cluster.Simulation.Network.Drops = (_, message) => message is not (StatusRequest or StatusReply);     // so it stays the leader
+
+        leader.Machine.Pause(sleep, clockStops: true);
+        Cluster.Simulation.RunFor(sleep);
+
+        var waited = Cluster.Simulation.Now - sent;
+        var answers = Cluster.Await(leader.Admin.StatusAsync(new GroupId("near")));
+        Assert.InRange(ReplicaStatus.LeaderIn(answers)!.Backlog!.Age.TotalSeconds, waited.TotalSeconds - 0.1, waited.TotalSeconds + 1);
+    }
+
     private void RequireTrueAge(string group, TimeSpan sent)
     {
         Cluster.Wait(20);

@@ -45,12 +45,12 @@ public sealed class LossRecoveryTests
     {
         var settings = SimSettings.Of(3).WithCopies("chain", group => group with { Protocol = Protocol.Chain });
         using var cluster = new SimCluster(1, settings).Begin();
-        var (chain, admin) = (new GroupId("chain"), cluster["n2"].Admin);
+        var chain = new GroupId("chain");
         cluster.Write("kept");
         cluster.Simulation.Network.Drops = (_, message) => message is Append append && append.Group.Name == chain;
         cluster.Require("One Member Is Left", () => Head() is { Members.Count: 1 } ? null : "there are more");
         var lone = cluster[Head()!.Node.Value];
-        admin = cluster.Running.First(member => member != lone).Admin;
+        var admin = cluster.Running.First(member => member != lone).Admin;
 
         lone.StartEmpty();
         cluster.Simulation.Network.Drops = null;
@@ -62,7 +62,7 @@ public sealed class LossRecoveryTests
         cluster.Settle();
         cluster.ShouldRead("kept");
 
-        ReplicaStatus? Head() => cluster.Await(admin.StatusAsync(chain)).FirstOrDefault(ReplicaStatus.Leads);
+        ReplicaStatus? Head() => cluster.Await(cluster["n2"].Admin.StatusAsync(chain)).FirstOrDefault(ReplicaStatus.Leads);
     }
 
     [Fact]

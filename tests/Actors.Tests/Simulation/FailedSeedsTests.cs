@@ -10,6 +10,7 @@ public sealed class FailedSeedsTests
     [Theory, Gate]
     [InlineData("bank", 6000152)]           // a shard that ran once got a copy on a node with the release before the switch
     [InlineData("bank", 550093)]            // the only member of a chain lost its disk, and the swarm had no operator to accept that
+    [InlineData("bank", 570464)]            // a suspended leader left its sleep out of the age of its backlog
     [InlineData("regions", 125)]        // a decommission waited for a copy in a region with a mistyped node, and the status was silent
     [InlineData("slow-disks", 74)]      // a slow learner kept its place from a node that returned
     [InlineData("slow-disks", 1661)]    // a client left the slow head of a chain for a dead node, again and again

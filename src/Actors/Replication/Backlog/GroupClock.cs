@@ -13,18 +13,18 @@ internal sealed class GroupClock(
     private readonly WallClocks _clocks = new(environment.Node, environment.Clock);
     private TimeSpan? _polledAt;
     private TimeSpan _awaitsAllUntil;
-    private (long Stamp, TimeSpan At)? _known;
+    private (long Stamp, ClockReading At)? _known;
 
     /// <summary>The group's time, continued from the last reports. Before the first ones, it is the time of this node.</summary>
     public DateTimeOffset Estimate =>
-        _known is var (stamp, at) ? DateTimeOffset.FromUnixTimeMilliseconds(stamp) + (Now - at) : environment.Clock.UtcNow;
+        _known is var (stamp, at) ? DateTimeOffset.FromUnixTimeMilliseconds(stamp) + Since(at) : environment.Clock.UtcNow;
 
     private TimeSpan Now => environment.Clock.Elapsed;
 
     /// <summary>Polls the members if <see cref="Estimate"/> needs that.</summary>
     public void RenewEstimate()
     {
-        if (_known is null || Now - _known.Value.At > EstimateLife)
+        if (_known is null || Since(_known.Value.At) > EstimateLife)
             _ = Read();
     }
 
@@ -52,11 +52,15 @@ internal sealed class GroupClock(
             _ = Combine(members);
     }
 
+    // The monotonic clock stands still while a machine is suspended, and the wall clock may be set back.
+    private TimeSpan Since(ClockReading then) =>
+        TimeSpan.FromTicks(Math.Max((Now - then.Elapsed).Ticks, environment.Clock.UtcNow.UtcTicks - then.Wall));
+
     private GroupTime? Combine(IReadOnlyList<MemberId> members)
     {
         var time = _clocks.TimeOf(members);
         if (time is { Stamp: var stamp })
-            _known = (stamp, Now);
+            _known = (stamp, ClockReading.Of(environment.Clock));
         return time;
     }
 

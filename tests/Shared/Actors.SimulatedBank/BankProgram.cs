@@ -62,8 +62,13 @@ internal static class BankProgram
             .AddEntity<Show>("shows", shards: 2)
             .AddEntity<Shop>("shops", shards: 2)
             .AddEntity<Till>("tills", shards: 2)
+            .AddEntity<Profile>("profiles", shards: 2)
+            .AddEntity<AuditTrail>("trails", shards: 2)
+            .AddEffectHandler<Farewells>("profiles", new() { ClaimTimeout = TimeSpan.FromSeconds(4) })
             .AddEffectHandler<Payments>("shows", new() { ClaimTimeout = TimeSpan.FromSeconds(4) })
             .AddProjection<EntryCount>("entries")
+            .AddProjection<ProfileChanges>("profile-changes")
+            .AddProjection<ProfileWatch>("profile-watch")
             .AddTopic<Append>("news"));
         builder.Services.AddHostedService<NewsListener>().AddHostedService<JoinListener>();
         return builder.Build();

@@ -7,7 +7,7 @@ using Akka.Hosting;
 
 namespace Actors.SimulatedBank;
 
-/// <summary>The swarm <c>application</c>: entities, a projection and a topic on up to five changing members and a thin client.</summary>
+/// <summary>The swarm <c>application</c>: entities, projections and a topic on up to five changing members and a thin client.</summary>
 public sealed class ApplicationSwarm
 {
     public const string Shape = "--Shape=swarm";
@@ -23,6 +23,7 @@ public sealed class ApplicationSwarm
     private readonly Witness _witness;
     private readonly Customers _customers;
     private readonly Shoppers _shoppers;
+    private readonly ProfileUsers _profileUsers;
     private readonly Releases? _releases;
     private readonly Random _random;
     private readonly bool _isOrderly;
@@ -37,6 +38,7 @@ public sealed class ApplicationSwarm
         _customers = new Customers(cluster, _witness);
         _random = cluster.Random;
         _shoppers = new Shoppers(_random, _witness);
+        _profileUsers = new ProfileUsers(cluster, _witness);
         _isOrderly = _random.Next(5) == 0;
         _isMixed = _random.Next(4) == 0;
         _releases = !_isOrderly && _random.Next(3) == 0 ? new Releases(cluster, _witness) : null;
@@ -147,6 +149,8 @@ public sealed class ApplicationSwarm
                 return;
             if (_releases is not null && _random.Next(3) == 0)
                 await _releases.UseAsync(node, ++_numbers);
+            else if (_random.Next(7) == 0)
+                await _profileUsers.UseAsync(node, ++_numbers);
             else if (_random.Next(12) == 0)
                 await _shoppers.UseAsync(node, ++_numbers);
             else if (_random.Next(2) == 0)
@@ -257,5 +261,6 @@ public sealed class ApplicationSwarm
             await _cluster.EventuallyAsync(() => _releases.UseAsync(nodes[0], ++_numbers));
         await _cluster.EventuallyAsync(() => _customers.AuditAsync(nodes[0]));
         await _cluster.EventuallyAsync(() => _shoppers.AuditAsync(nodes[0]));
+        await _cluster.EventuallyAsync(() => _profileUsers.AuditAsync(nodes[0]));
     }
 }

@@ -29,6 +29,12 @@ public sealed class Witness(Action<string> log)
     /// <summary>The holds that were charged, by the ids of their effects.</summary>
     public Dictionary<Guid, int> Charges { get; } = [];
 
+    /// <summary>The erasures whose effects have run.</summary>
+    public HashSet<int> Farewells { get; } = [];
+
+    /// <summary>What the <see cref="ProfileWatch"/> has got, in the order of the first arrivals.</summary>
+    public OrderedDictionary<(string Id, long SequenceNumber), int> Projected { get; } = [];
+
     public Dictionary<Address, SimulatedNode> NodeAt { get; } = [];
 
     /// <summary>Called when a process joins an Akka cluster, with the member that has welcomed it; null for a founder.</summary>
@@ -53,6 +59,9 @@ public sealed class Witness(Action<string> log)
             all.Add(instance);
         Require(all[^1] == instance, "No Entity Runs Twice", $"{entity}: {instance} takes a command after {all[^1]}");
     }
+
+    public void OnContext(string place, int request, CallerContext context) =>
+        Require(context == Profile.ContextOf(request), "The Context Is The Callers", $"{place} of {request} has {context}");
 
     public void OnMark(string entity, Mark mark)
     {

@@ -23,6 +23,27 @@ public sealed class EntityWithoutHostTests
     }
 
     [Fact]
+    public async Task The_short_form_of_OnReturned_gets_the_message_and_the_reason()
+    {
+        var test = new EntityTest<Notes>(new Sender());
+
+        var outcome = await test.WhenReturnedAsync("books", new SentMessage(typeof(Notebook), "bob", new Script("record b")), "full");
+
+        Assert.Equal([new Jotted("record b: full")], outcome.Events);
+    }
+
+    [Fact]
+    public async Task Without_an_override_of_OnReturned_a_return_is_refused_with_its_reason()
+    {
+        var test = new EntityTest<Notes>(new Notebook(new Knobs(), services: null!), "careless");
+        var message = new SentMessage(typeof(Notebook), "bob", new Script("record b"));
+
+        var refusal = await Assert.ThrowsAsync<CommandRejectedException>(() => test.WhenReturnedAsync("books", message, "full"));
+
+        Assert.Equal("Notebook does not override OnReturned, and has got: full", refusal.Message);
+    }
+
+    [Fact]
     public async Task A_refusal_or_a_direct_change_of_the_state_throws_and_keeps_the_state()
     {
         await Assert.ThrowsAsync<CommandRejectedException>(() => _test.WhenAsync(new Script("record b; reject")));
@@ -89,6 +110,17 @@ public sealed class EntityWithoutHostTests
         await Assert.ThrowsAsync<CommandRejectedException>(() => test.WhenAsync(new PayIn(5, IsRefused: true)));
 
         Assert.Equal(101L, (await test.WhenAsync(new PayIn(1))).Reply);
+    }
+
+    private sealed class Sender : Entity<Notes>, IHandles<Script, Notes>
+    {
+        protected override Notes Initial => new([]);
+
+        public Notes Handle(Script request) => State;
+
+        protected override void OnReturned(object message, string reason) => Record(new Jotted($"{((Script)message).Steps}: {reason}"));
+
+        protected override Notes Apply(Notes state, object change) => new([.. state.Lines, ((Jotted)change).Text]);
     }
 
     private sealed class Adopting : Entity<Notes>, IHandles<Jotted>

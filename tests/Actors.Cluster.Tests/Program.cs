@@ -39,6 +39,9 @@ internal static class Program
             case ["tally", .. var arguments]:
                 await TallyProgram.RunAsync(arguments);
                 return 0;
+            case ["club", .. var arguments]:
+                await ErasingClubProgram.RunAsync(arguments);
+                return 0;
             case ["market", .. var arguments]:
                 await MarketProgram.RunAsync(arguments);
                 return 0;

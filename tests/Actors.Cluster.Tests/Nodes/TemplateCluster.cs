@@ -22,6 +22,9 @@ internal sealed class TemplateCluster(string settings) : IDisposable
     /// <summary>The numbers of the processes that get only the seeds.</summary>
     public IReadOnlyList<int> ThinClients { get; init; } = [];
 
+    /// <summary>The numbers of the processes that run entities, but have no name and no disk.</summary>
+    public IReadOnlyList<int> ClientNodes { get; init; } = [];
+
     /// <summary>A command that runs the next processes, with its arguments.</summary>
     public IReadOnlyList<string> Launcher { get; set; } = [];
 
@@ -165,6 +168,8 @@ internal sealed class TemplateCluster(string settings) : IDisposable
             cluster = shop, node = n{node}, data-directory = n{node}, initial-nodes = [n1, n2, n3]
             address = "127.0.0.1:{PortOf(node)}", http.port = {PortOf(node) + 1}
             """;
+        if (ClientNodes.Contains(node))
+            own = $"cluster = shop, address = \"127.0.0.1:{PortOf(node)}\"";
         File.WriteAllText(_folder.File($"n{node}.conf"), $$"""
             actors {
               {{(ThinClients.Contains(node) ? "" : own)}}

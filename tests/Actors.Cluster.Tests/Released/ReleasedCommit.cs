@@ -56,6 +56,10 @@ internal static class ReleasedCommit
     public static async Task<string> BuildMarketAsync(string commit) => await BuildAgainstAsync(
         commit, await BuildBankAsync(commit), typeof(MarketProgram), "Overload/MarketProgram.cs", "Overload/Crowd.cs");
 
+    /// <summary>The file of <see cref="ClubProgram"/>, compiled against the assemblies of a commit.</summary>
+    public static async Task<string> BuildClubAsync(string commit) =>
+        await BuildAgainstAsync(commit, await BuildBankAsync(commit), typeof(ClubProgram), "Released/ClubProgram.cs");
+
     private static async Task<string> BuildAgainstAsync(string commit, string assemblies, Type program, params string[] files)
     {
         var name = program.Name.Replace("Program", "", StringComparison.Ordinal);

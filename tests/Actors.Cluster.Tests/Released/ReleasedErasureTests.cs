@@ -1,0 +1,133 @@
+using System.Text.Json;
+using static Actors.Cluster.Tests.ExpectedJson;
+
+namespace Actors.Cluster.Tests;
+
+/// <summary>Three nodes and a client node go from <see cref="ClubProgram"/> on 0.4.0 to <see cref="ErasingClubProgram"/>.</summary>
+[Collection(nameof(Undisturbed))]
+public sealed class ReleasedErasureTests(ITestOutputHelper output) : IDisposable
+{
+    private const int ClientNode = 4;
+    private const int Members = 24;
+
+    /// <summary>A timer with this delay in seconds waits through the roll-out.</summary>
+    private const int Tomorrow = 86_400;
+
+    private static readonly string Current = typeof(ErasingClubProgram).Assembly.Location;
+    private static readonly string[] Ids = [.. Enumerable.Range(0, Members).Select(number => $"m{number}")];
+
+    private readonly TemplateCluster _club = new(settings: "") { ClientNodes = [ClientNode] };
+    private readonly List<string> _lines = [];
+
+    [LongFact]
+    public async Task An_erasure_is_refused_until_the_last_member_of_0_4_0_has_gone()
+    {
+        var released = await ReleasedCommit.BuildClubAsync(ReleasedCommit.Sixth);
+        await _club.WithLogsAsync(output, async () =>
+        {
+            await _club.StartAsync(released, 1, 2, 3, ClientNode);
+            await AddLinesAsync("old");
+            foreach (var id in Ids)
+                await RequestAsync(HttpMethod.Post, $"/members/{id}/waiting?delay={Tomorrow}");
+            _lines.Add("waiting");
+            await RequestAsync(HttpMethod.Post, "/watches/watcher/end");
+
+            _club.Arguments = ["club"];
+            await _club.RollOutAsync(Current, 1, 2);
+            await RequireRefusalsAsync("an erasure needs level 9 of group 'persistence': start all nodes with ");
+            await AddLinesAsync("below-the-level");
+
+            await _club.RollOutAsync(Current, 3);
+            await RequireRefusalsAsync(" on all members: upgrade ");
+            await AddLinesAsync("beside-a-client");
+
+            await _club.StopAsync(ClientNode);
+            await _club.StartAsync(Current, ClientNode);
+            await AddLinesAsync("new");
+            await RequireErasureAsync(erased: Ids[0], kept: Ids[1]);
+        });
+    }
+
+    public void Dispose() => _club.Dispose();
+
+    /// <summary>Each entity takes a request with a context, and its timer fires.</summary>
+    private async Task AddLinesAsync(string text)
+    {
+        _lines.AddRange([text, $"{text} again"]);
+        foreach (var id in Ids)
+            await RequestAsync(HttpMethod.Post, $"/members/{id}/{text}?user=eve");
+        foreach (var id in Ids)
+            await RequireLinesAsync(id, _lines);
+    }
+
+    private async Task RequireRefusalsAsync(string reason)
+    {
+        var refusal = await RealCluster.UntilAsync($"a refusal says \"{reason}\"", async () =>
+        {
+            List<Answer> answers = [];
+            foreach (var id in Ids)
+                answers.Add(await SendAsync(HttpMethod.Delete, $"/members/{id}"));
+
+            // An old member does not know the type of the request, which gives 500.
+            Assert.All(answers, answer => Assert.True(answer.Status is 500 or 503, $"{answer}"));
+            return answers.Find(answer => answer.Status == 503 && answer.Body.Contains(reason, StringComparison.Ordinal));
+        });
+        output.WriteLine(refusal.Body);
+    }
+
+    private async Task RequireErasureAsync(string erased, string kept)
+    {
+        await RequestAsync(HttpMethod.Delete, $"/members/{erased}");
+
+        await RequireLinesAsync(erased, []);
+        Assert.Equal(410, (await SendAsync(HttpMethod.Post, $"/members/{erased}/old")).Status);
+        await BecomesAsync("[]", () => RequestAsync(HttpMethod.Get, $"/authors/{erased}"));
+        Assert.DoesNotContain("timer 'waiting'", await BacklogAsync(erased), StringComparison.Ordinal);
+        Assert.Contains("timer 'waiting'", await BacklogAsync(kept), StringComparison.Ordinal);
+        await RequireLinesAsync(kept, _lines);
+        await RequestAsync(HttpMethod.Post, $"/members/{erased}/back?user=bob");
+        await RequireLinesAsync(erased, ["back", "back again"]);
+
+        // The timer of the watcher has gone on since 0.4.0.
+        await RequestAsync(HttpMethod.Post, $"/members/watcher/end?delay={Tomorrow}");
+        await RequireLinesAsync("watcher", ["end", "end seen"]);
+
+        const int LastLines = 4;
+        await BecomesAsync($"{(Members * _lines.Count) + LastLines}", () => RequestAsync(HttpMethod.Get, "/lines"));
+        await BecomesAsync("""["back by bob", "back again by bob"]""", () => RequestAsync(HttpMethod.Get, $"/authors/{erased}"));
+        await BecomesAsync($"{_lines.Count}", async () => (await AuthorsAsync(kept)).Length);
+        var authors = await AuthorsAsync(kept);
+        Assert.Equal(["old by nobody", "old again by nobody", "waiting by nobody"], authors[..3]);
+        Assert.Equal(["new by eve", "new again by eve"], authors[^2..]);
+
+        // Only an upgraded member stores the context, and until the end only with the events of the request itself.
+        string[] all = [.. (await Task.WhenAll(Ids.Select(AuthorsAsync))).SelectMany(lines => lines)];
+        foreach (var text in (string[])["below-the-level", "beside-a-client"])
+        {
+            Assert.Contains($"{text} by eve", all);
+            Assert.DoesNotContain($"{text} again by eve", all);
+        }
+    }
+
+    private async Task<string> BacklogAsync(string id) => (await _club.RunAsync($"backlog --entity members {id}").SucceedsAsync()).Output;
+
+    private async Task<string[]> AuthorsAsync(string id) => (await RequestAsync(HttpMethod.Get, $"/authors/{id}")).Deserialize<string[]>()!;
+
+    private Task RequireLinesAsync(string id, List<string> lines) =>
+        BecomesAsync(JsonSerializer.Serialize(new { lines }), () => RequestAsync(HttpMethod.Get, $"/members/{id}"));
+
+    /// <summary>Waits while a shard moves or a group has no leader. A write has a token, or is an erasure.</summary>
+    private async Task<JsonElement> RequestAsync(HttpMethod method, string path)
+    {
+        var answer = await RealCluster.UntilAsync(
+            $"an answer to {method} {path}", async () => await SendAsync(method, path) is { Status: not 503 } done ? done : null);
+        Assert.True(answer.Status == 200, $"{method} {path}: {answer}");
+        return JsonElement.Parse(answer.Body);
+    }
+
+    private async Task<Answer> SendAsync(HttpMethod method, string path)
+    {
+        using var http = new HttpNode(_club.UrlOf(1), null);
+        return await http.SendAsync(method, path);
+    }
+}

@@ -1,4 +1,5 @@
 using Actors.Benchmarks.Ageing;
+using Actors.Clustering;
 using Actors.Hosting;
 using Akka.Actor;
 using Akka.Hosting;
@@ -49,6 +50,45 @@ public sealed class AgeingTests(ITestOutputHelper output) : IDisposable
             output.WriteLine($"tombstones so far, after each turnover of {subject.Live} items: {string.Join(", ", skipped)}");
             var lateOperations = Turnovers / 2 * subject.Live;
             Assert.InRange((skipped[^1] - skipped[(Turnovers / 2) - 1]) / lateOperations, 0, MostTombstones);
+        }
+        finally
+        {
+            await host.StopAsync();
+        }
+    }
+
+    [Fact]
+    public Task An_erased_entity_leaves_a_few_small_rows() => EraseEntitiesAsync(perTurnover: 100, turnovers: 30);
+
+    [LongFact]
+    public Task A_million_erased_entities_leave_a_few_small_rows_each() => EraseEntitiesAsync(perTurnover: 5_000, turnovers: 200);
+
+    private async Task EraseEntitiesAsync(int perTurnover, int turnovers)
+    {
+        const int RowsLeft = 5;
+        const int MostBytesLeft = 400;
+        var subject = (EntityErasureSubject)Subject.Create("entity-erasures", 4 * perTurnover, TimeSpan.FromMilliseconds(20));
+        subject.HasNewIds = true;
+        using var host = HostOf(subject);
+        await host.StartAsync();
+        try
+        {
+            var system = host.Services.GetRequiredService<ActorSystem>();
+            await subject.StartAsync(system);
+            for (var turnover = 0; turnover < turnovers; turnover++)
+                await subject.TurnOverAsync();
+            var tombstones = ReplicationExtension.Of(system).SkippedTombstones;
+            var admin = system.GetClusterAdmin();
+            await admin.PurgeAsync();
+
+            var left = (await admin.VerifyAsync(PersistenceGroups.Of(system).DefaultJournal)).Replicas.Single().Check!;
+            var tables = _folder.EnumerateFiles("*.sst", SearchOption.AllDirectories).Sum(file => file.Length);
+            var entities = turnovers * subject.Live;
+            output.WriteLine($"{entities} entities leave {left.Keys} rows of {left.Bytes} bytes, in files of {tables} bytes");
+            output.WriteLine($"their operations have passed {tombstones} tombstones");
+            Assert.Equal(RowsLeft, left.Keys / entities);
+            Assert.InRange(left.Bytes / entities, 0, MostBytesLeft);
+            Assert.InRange(tombstones / entities, 0, MostTombstones);
         }
         finally
         {

@@ -1,5 +1,7 @@
+using System.Text;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
+using Actors.Wire;
 using Akka.Hosting;
 
 namespace Actors.Benchmarks.Ageing;
@@ -62,4 +64,52 @@ internal sealed class EntityTimerSubject : EntitySubject
 {
     protected override EntityCommit CommitOf(long number) =>
         new() { Timers = { new TimerChange($"{number}", Payload, Delay: (long)Retention.TotalMilliseconds / 2) } };
+}
+
+/// <summary>Each operation gives an entity two events, a timer and the receipt of a token, and then erases it.</summary>
+internal sealed class EntityErasureSubject : JournalSubject
+{
+    /// <summary>An erased id stays. So the state levels off only if the same entities are erased again and again.</summary>
+    public bool HasNewIds { get; set; }
+
+    public override bool ExpiresByTime => true;
+
+    protected override int Weight => 4;
+
+    private JournalGroups Journal => field ??= PersistenceGroups.Of(System).DataOf(JournalPlugins.Replicated.Journal).Known!;
+
+    protected override async Task PrepareAsync()
+    {
+        var journal = (await Journal.WriterAsync(Part)).Entities;
+        Require(await journal.HasLevelAsync(JournalMachine.NinthLevel), journal.NeedsNinthLevel("an erasure"));
+    }
+
+    protected override async Task OperateAsync(long number)
+    {
+        var id = $"{(HasNewIds ? number : number % Live):d7}";
+        var persistenceId = $"{Part}|{id}";
+        var journal = (await Journal.WriterAsync(persistenceId)).Entities;
+        var start = await journal.ReadStartAsync(persistenceId);
+        Require(start.Erasure == start.Highest, $"{persistenceId} does not end with an erasure");
+        var (version, highest) = (start.Head.Version, start.Highest);
+
+        var token = RequestId.OfToken(BitConverter.GetBytes(number));
+        var timer = new TimerChange("expiry", Payload, Delay: TimeSpan.MillisecondsPerDay);
+        await CommitAsync(new() { Request = token, Answer = Payload, Timers = { timer } }, Payload, Payload);
+        await CommitAsync(new() { Request = RequestId.New(), Erasure = highest + 1 }, ErasureMark.Create(DateTime.UtcNow.Ticks));
+
+        async Task CommitAsync(EntityCommit commit, params byte[][] contents)
+        {
+            var events = new ByteWriter();
+            await journal.Events.AddEventsAsync(events, [.. contents.Select(content => (content, (string[])[]))]);
+            commit.PersistenceId = Encoding.UTF8.GetBytes(persistenceId);
+            commit.Head = new EntityHead(version, RepeatedUpTo: 0, Part, id);
+            commit.Highest = highest;
+            commit.FirstEvent = highest + 1;
+            commit.Events = events.Memory;
+            (var result, version) = await journal.CommitAsync(persistenceId, commit);
+            Require(result is CommitResult.Stored, $"a commit of {persistenceId} is {result}");
+            highest += contents.Length;
+        }
+    }
 }

@@ -38,6 +38,7 @@ internal abstract class Subject
         ["entity-receipts"] = () => new EntityReceiptSubject(),
         ["entity-channels"] = () => new EntityChannelSubject(),
         ["entity-timers"] = () => new EntityTimerSubject(),
+        ["entity-erasures"] = () => new EntityErasureSubject(),
         ["roster"] = () => new RosterSubject(),
         ["leases"] = () => new LeaseSubject(),
         ["broadcast-log"] = () => new BroadcastLogSubject(),

@@ -1,5 +1,4 @@
 using Actors.Benchmarks.Ageing;
-using Actors.Clustering;
 using Actors.Hosting;
 using Akka.Actor;
 using Akka.Hosting;

@@ -57,6 +57,17 @@ public sealed class EntityLookTests(EntityLookTests.Shop shop, ITestOutputHelper
     }
 
     [Fact]
+    public async Task A_purge_names_a_projection_that_may_not_have_heard_of_an_erasure()
+    {
+        await shop.Tickets["purged"].Ask(new Do("note"));
+        await shop.Tickets["purged"].WaitForProjectionAsync("archive", TimeSpan.FromMinutes(1));
+        await LinesAsync("projections", "pause", "archive");
+        await shop.Tickets["purged"].Ask(new Do("erase"));
+
+        Assert.Contains(await LinesAsync("purge"), Has("^not purged: the read model of projection archive: paused"));
+    }
+
+    [Fact]
     public async Task An_entity_that_cannot_start_shows_its_events_and_the_reason()
     {
         await shop.Tickets["poisoned"].Ask(new Do("note", "poison"));
@@ -135,6 +146,7 @@ public sealed class EntityLookTests(EntityLookTests.Shop shop, ITestOutputHelper
             builder.WebHost.UseUrls("http://127.0.0.1:0");
             builder.AddActors("shop", shop => shop
                 .AddEntity<Ticket>("tickets")
+                .AddProjection<Archive>("archive")
                 .AddEntity<Desk>("desks", new() { Role = "nobody" })
                 .ConfigureAkka(akka => akka.AddHocon(Hocon, HoconAddMode.Prepend)));
             _app = builder.Build();
@@ -196,4 +208,9 @@ public sealed class EntityLookTests(EntityLookTests.Shop shop, ITestOutputHelper
     }
 
     public sealed class Desk : Ticket;
+
+    public sealed class Archive : AtLeastOnceProjection<Ticket>
+    {
+        protected override Task HandleAsync(ProjectedEvent change, CancellationToken cancellation) => Task.CompletedTask;
+    }
 }

@@ -257,8 +257,9 @@ internal sealed class InboxRunner
         return Progress.Deferred;
     }
 
-    private void WarnOfParking(InboxItem item, string reason) =>
-        _entity.Host.Log.Warning("{0}: its {1} is parked; see 'actors backlog': {2}", _entity.Name, item.Parcel.Describe(), reason);
+    private void WarnOfParking(InboxItem item, string reason) => _entity.Host.Log.Warning(
+        "{0}: its {1} is parked; see 'actors entity show {2} {3}': {4}",
+        _entity.Name, item.Parcel.Describe(), _entity.Hosted.Name, _entity.Address.Id.ReplaceLineEndings(" "), reason);
 
     /// <summary>Null when this version of the class does not know the message. Another one may, so it is not refused.</summary>
     private object? Read(Parcel parcel)

@@ -83,12 +83,18 @@ internal sealed class OperationEndpoints(IClusterAdmin admin, NodeInfo self)
         });
     }
 
-    public async Task PurgeAsync(HttpContext context)
+    public async Task PurgeAsync(ApiRequest request)
     {
+        var context = request.Context;
         _ = new Query(context);
+
+        // Before the purge, because what a read model forgets during it may stay in the files.
+        var behind = from projection in await ProjectionEndpoints.TryListAsync(request) ?? []
+                     where projection.Slices.Any(slice => slice.IsLagUnknown || slice.LagSeconds >= 1 || slice.State is not "running")
+                     select $"the read model of {projection.Line()}: let it catch up, and purge again";
         var (groups, nodes, remains) = await admin.PurgeAsync(context.RequestAborted).OrConflict("not-purged");
         await context.AnswerAsync(
-            new PurgeDocument([.. groups.Select(group => group.Value)], [.. nodes.Select(node => node.Value)], remains));
+            new PurgeDocument([.. groups.Select(group => group.Value)], [.. nodes.Select(node => node.Value)], [.. remains, .. behind]));
     }
 
     private static CheckEntry Describe(ReplicaStatus r) => r.Check is { } check

@@ -166,7 +166,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             "Plans for the stuck groups that are next. Accept each plan, and ask again until there are none.",
             r => LossEndpoint.GetRoundAsync(r.Context, r.Admin)) { Answer = Json<LossRoundDocument>() },
         new("POST", "/v1/purge", Right.Operate, "purge", "Purges deleted data from the disks of all nodes.",
-            r => r.Get<OperationEndpoints>().PurgeAsync(r.Context)) { Answer = Json<PurgeDocument>() },
+            r => r.Get<OperationEndpoints>().PurgeAsync(r)) { Answer = Json<PurgeDocument>() },
     ];
 
     private static ApiRoute[] Shards() =>

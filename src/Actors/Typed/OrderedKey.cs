@@ -40,6 +40,14 @@ public readonly record struct OrderedKey : IComparable<OrderedKey>
         ? new(text)
         : throw new FormatException($"the text is no {nameof(OrderedKey)}: pass the result of its {nameof(ToString)}");
 
+    /// <summary>Reads the text of <see cref="ToString"/>. With it, a route of ASP.NET Core takes a key as a parameter.</summary>
+    public static bool TryParse(string? text, out OrderedKey key)
+    {
+        var isKey = text is not null && Parts.IsMatch(text);
+        key = isKey ? new(text!) : default;
+        return isKey;
+    }
+
     /// <summary>Compares in the order of a collection.</summary>
     public static bool operator <(OrderedKey left, OrderedKey right) => left.CompareTo(right) < 0;
 

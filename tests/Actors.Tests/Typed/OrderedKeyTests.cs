@@ -53,6 +53,7 @@ public sealed class OrderedKeyTests
         {
             var json = LosslessJson.For(null);
             Assert.Equal(key, OrderedKey.Parse(key.ToString()));
+            Assert.True(OrderedKey.TryParse(key.ToString(), out var parsed) && parsed == key);
             Assert.Equal((key, 1), json.Decode<(OrderedKey, int)>(json.Encode((key, 1))));
         },
         iter: Samples);
@@ -77,6 +78,7 @@ public sealed class OrderedKeyTests
     public void Another_text_is_refused(string text)
     {
         Assert.Throws<FormatException>(() => OrderedKey.Parse(text));
+        Assert.False(OrderedKey.TryParse(text, out _));
         Assert.Throws<JsonException>(() => JsonSerializer.Deserialize<OrderedKey>(JsonSerializer.Serialize(text)));
     }
 

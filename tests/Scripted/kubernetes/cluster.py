@@ -27,7 +27,7 @@ def run(*words, check=True, **options):
     return result.stdout
 
 
-def until(goal, condition, limit=480, pause=1):
+def until(goal, condition, limit=300, pause=1):
     end = time.monotonic() + limit
     while not (result := condition()):
         assert time.monotonic() < end, f"not within {limit} s: {goal}"
@@ -73,7 +73,7 @@ class Release:
         return run("helm", "-n", self.namespace, verb, self.name, *chart, *words, input=json.dumps(self.values))
 
     def install(self, *words):
-        self.helm("install", "--wait", "--wait-for-jobs", "--timeout", "8m", *words)
+        self.helm("install", "--wait", "--wait-for-jobs", "--timeout", "5m", *words)
         assert DONE in self.job_log(), "Helm has not waited for the job"
         return self
 
@@ -130,7 +130,7 @@ class Release:
 
     def remove(self):
         self.kubectl("delete", "jobs,deployments,statefulsets", "--all")
-        self.kubectl("delete", "pods", "--all", "--grace-period=1")
+        self.kubectl("delete", "pods", "--all", "--force")
 
 
 class Load:

@@ -126,7 +126,7 @@ def rollback():
 
     shop.kubectl("delete", "pod", "shop-0", "shop-1")
     until("all pods have the bad image", lambda: shop.images() == [MISSPELT] * 3)
-    shop.helm("rollback", "--wait", "--wait-for-jobs", "--timeout", "8m")
+    shop.helm("rollback", "--wait", "--wait-for-jobs", "--timeout", "5m")
     print(shop.job_says(DONE), end="")
     load.advances()
     say("rolled back")
@@ -296,7 +296,7 @@ def apply_manifests(release, text, image, replicas):
     text = text.replace("replicas: 3", f"replicas: {replicas}").replace("cpu: 500m", "cpu: 50m")
     text = text.replace("actors-node:0.4.0", image).replace("topologyKey: kubernetes.io/hostname", "topologyKey: none")
     release.kubectl("apply", "--validate=strict", "-f", "-", input=text)
-    release.kubectl("rollout", "status", "statefulset/store", "--timeout=8m")
+    release.kubectl("rollout", "status", "statefulset/store", "--timeout=5m")
 
 
 def with_secrets_by_hand(namespace, **values):
@@ -337,7 +337,7 @@ def manifests():
     store.actors("status")
     load = KeyLoad(store)
     store.kubectl("rollout", "restart", "statefulset/store")
-    store.kubectl("rollout", "status", "statefulset/store", "--timeout=8m")
+    store.kubectl("rollout", "status", "statefulset/store", "--timeout=5m")
     load.stop().require_no_failure()
     load.require_all_in(store.address())
 
@@ -352,17 +352,14 @@ def spread():
         run("kubectl", "create", "-f", "-", input=json.dumps({"apiVersion": "v1", "kind": "Node", **machine}))
     shop.helm("install")
 
-    def placed(count):
-        shop.kubectl("scale", "statefulset/shop", f"--replicas={count}")
-        pods = until("the scheduler", lambda: len(pods := shop.pods()) == count
-                     and all(pod["status"].get("conditions") for pod in pods.values()) and pods)
-        return [pod["spec"]["nodeName"] for pod in pods.values() if "nodeName" in pod["spec"]]
+    def machines_of(replicas, placed):
+        shop.kubectl("scale", "statefulset/shop", f"--replicas={replicas}")
+        until("the scheduler", lambda: sum("nodeName" in pod["spec"] for pod in shop.pods().values()) == placed)
+        return [pod["spec"]["nodeName"] for pod in shop.pods().values() if "nodeName" in pod["spec"]]
 
-    assert sorted(zones[machine] for machine in placed(3)) == ["a", "b", "c"]
-    assert sorted(placed(7)) == sorted(zones)
-    shop.helm("uninstall")
-    shop.kubectl("delete", "pods", "--all", "--force")
-    run("kubectl", "delete", "nodes", *zones)
+    assert sorted(zones[machine] for machine in machines_of(replicas=3, placed=3)) == ["a", "b", "c"]
+    assert sorted(machines_of(replicas=7, placed=6)) == sorted(zones)
+    until("a pod without a machine", lambda: "anti-affinity" in json.dumps([pod["status"] for pod in shop.pods().values()]))
 
 
 SCENARIOS = {each.__name__: each for each in (publish, upgrade, outage, rollback, resize, loss, restore, rendered, move, manifests, spread)}
@@ -383,6 +380,7 @@ def main(names):
             Load.all.pop().stopped.set()
         while Release.all:
             Release.all.pop().remove()
+        run("kubectl", "delete", "nodes", "-l", "only=object")
     say(f"Failed: {len(failed)}, Passed: {len(names) - len(failed)}, Total: {len(names)} {' '.join(failed)}")
     return 1 if failed else 0
 

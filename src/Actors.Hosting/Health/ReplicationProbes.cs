@@ -26,7 +26,9 @@ public static class ReplicationProbes
     {
         if (IHostedNode.Of(system) is not ReplicationExtension node)
             return await ClientHealth.Ready(system).ConfigureAwait(false);
-        var fault = OutOfMemory.HasHappened ? OutOfMemory.Line : NodePlan.WhyShutOut(system);
+
+        // Features wait for the cluster, so their reasons would hide the cause.
+        var fault = OutOfMemory.HasHappened ? OutOfMemory.Line : node.Probes.WhyNotJoined ?? NodePlan.WhyShutOut(system);
         var reasons = fault is not null ? [fault] : await node.Probes.WhyNotServingAsync().ConfigureAwait(false);
         return ResultOf(reasons.Count > 0 ? reasons : await FirstReadiness.Of(system).WhyNotYetAsync().ConfigureAwait(false));
     }

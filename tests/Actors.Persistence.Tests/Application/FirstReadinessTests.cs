@@ -52,6 +52,18 @@ public sealed class FirstReadinessTests
         await AnswersAsync(await start, reason: null);
     }
 
+    [Fact]
+    public async Task A_node_that_does_not_find_its_cluster_says_so()
+    {
+        const string Id = "5071bd928d01202a23b26be3129b43a6";
+        await using var cluster = new MixedCluster { MoreSettings = [$"Actors:ClusterId={Id}"] };
+
+        var node = await cluster.StartNodeAsync(app => app.AddEntity<Diary>("diaries"));
+
+        await Eventually.TrueAsync("the probe names the cluster", async () => (await ReplicationProbes.ServingAsync(node.System))
+            .Description!.StartsWith($"no node of cluster {Id}", StringComparison.Ordinal));
+    }
+
     private static Task AnswersAsync(DiaryApp app, string? reason) => AnswersAsync(app.System, reason);
 
     private static Task AnswersAsync(ActorSystem system, string? reason) =>

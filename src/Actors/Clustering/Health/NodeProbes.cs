@@ -17,12 +17,14 @@ internal sealed class NodeProbes(ILocalGroups self, Examination examination, Loc
         : backups?.Status.AwaitedRestore is [_, ..] line ? line
         : local.WhyWaits;
 
+    /// <summary>Why the node has no cluster yet, or waits for its restore; usually null.</summary>
+    public string? WhyNotJoined =>
+        local is { Refusal: not null } or { Identity: null, IsReleased: false } ? local.WhyWaits : WhyNotRestored;
+
     /// <summary>Groups without a leader do not count, because no other node could serve them either.</summary>
     public async Task<IReadOnlyList<string>> WhyNotServingAsync()
     {
-        if (local is { Refusal: not null } or { Identity: null, IsReleased: false })
-            return [local.WhyWaits];
-        if (WhyNotRestored is { } awaited)
+        if (WhyNotJoined is { } awaited)
             return [awaited];
         var known = self.Replication.All.Count;
         var report = await examination.RunAsync(null).ConfigureAwait(false);

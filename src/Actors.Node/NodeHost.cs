@@ -73,8 +73,7 @@ internal static class NodeHost
         builder.Services.AddCheckedNode(config, settings with { Faults = faults, ServesHttp = true });
         if (network is not null)
             builder.Services.AddNetwork(network);
-        var shown = http.IsWildcard ? http with { Host = settings.Address.Host } : http;
-        var node = NodeInfo.Of(settings, $"{(settings.Tls is null ? "http" : "https")}://{shown}", new ReplicationApiOptions());
+        var node = NodeInfo.Of(settings, settings.HttpUrl, new ReplicationApiOptions());
         builder.AddHttpApi(node, http.EndPoint, settings.Tls);
         builder.Services.AddToolRoutes(node, faults);
         if (settings.Otlp is { } collector)

@@ -168,7 +168,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
             ["detours"] = "",
             ["log-bytes"] = "",
             [Purge.QuarantinesLabel] = "",
-            ["http"] = settings.Http is { } http ? $"{(settings.Tls is null ? "http" : "https")}://{http}" : "",
+            ["http"] = settings.HttpUrl,
         };
         if (settings.Tls is { } tls)
             labels["certificate-until"] = tls.Until.UtcDateTime.ToString("O", CultureInfo.InvariantCulture);

@@ -72,6 +72,11 @@ internal sealed record NodeSettings(
     /// <summary>True in the node program, which serves HTTP at <see cref="Http"/>.</summary>
     public bool ServesHttp { get; init; }
 
+    /// <summary>Where others reach <see cref="Http"/>, or empty. A server on all addresses has the host of the node.</summary>
+    public string HttpUrl => Http is { } http
+        ? $"{(Tls is null ? "http" : "https")}://{(http.IsWildcard ? http with { Host = Address.Host } : http)}"
+        : "";
+
     /// <summary>The broadcast groups to which only the nodes themselves may send.</summary>
     public IReadOnlyList<string> OwnBroadcastGroups { get; init; } = [];
 

@@ -320,6 +320,7 @@ def move():
     load, tls = KeyLoad(store), store.get("secret", "store-tls")["data"]
     old_id = json.loads(store.actors("nodes", "--json", "--at", "https://store:8081"))["clusterId"]
     load.advances()
+    store.kubectl("patch", "statefulset", "store", "-p", '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}')
     store.install("--take-ownership", "--force-conflicts")
     print(store.job_log(), end="")
     assert "scales" not in store.job_log() and store.images() == [PLAIN] * 5

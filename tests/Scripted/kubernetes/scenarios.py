@@ -131,16 +131,17 @@ def rollback():
     load.advances()
     say("rolled back")
 
-    # These nodes run, but find no other.
-    shop.begin_upgrade(image=IMAGE, settings='seeds = ["nowhere:4051"]')
-    shop.job_says("replaces shop-2")
-    until("the new shop-2", lambda: "shop-2" in shop.uids())
-    shop.kubectl("delete", "pod", "shop-0", "shop-1", "shop-2")
+    # These nodes run, but find no other. All old ones must end first, because a node also tries the addresses that it knows.
+    load.stop()
+    shop.helm("uninstall", "--wait")
+    until("no pods", lambda: not shop.pods())
+    shop.values.update(image=IMAGE, settings='seeds = ["nowhere:4051"]')
+    shop.helm("install")
     until("three running pods", lambda: sum(pod["status"]["containerStatuses"][0].get("started", False)
                                             for pod in shop.pods().values() if "containerStatuses" in pod["status"]) == 3)
     assert not shop.ready()
     print(shop.upgrade(settings=""), end="")
-    load.stop().require_all_in(shop.address())
+    load.require_all_in(shop.address())
 
 
 def resize():

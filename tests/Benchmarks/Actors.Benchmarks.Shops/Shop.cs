@@ -36,7 +36,7 @@ internal static class Shop
 
     public static string? VersionOf(Type type) => FileVersionInfo.GetVersionInfo(type.Assembly.Location).ProductVersion?.Split('+', ' ')[0];
 
-    public static void Run<TItems>(WebApplicationBuilder builder)
+    public static void Run<TItems>(WebApplicationBuilder builder, Action<WebApplication>? more = null)
     {
         var app = builder.Build();
         app.Use(AnswerErrorsAsync);
@@ -45,6 +45,7 @@ internal static class Shop
         app.MapGet("/carts/{id}", (string id, IShop<TItems> shop, CancellationToken stop) => shop.GetAsync(id, stop));
         app.MapGet("/status", (IShop<TItems> shop) => shop.StatusAsync());
         app.MapGet("/local/{prefix}", (string prefix, IShop<TItems> shop) => shop.LocalCartsAsync(prefix));
+        more?.Invoke(app);
         app.Run();
     }
 

@@ -10,4 +10,6 @@ internal sealed record ShopStatus(string Version, string[] Members, string[] Tro
 
     /// <summary>False while the detection of a failure takes longer than usual: after a start, or on a busy machine.</summary>
     public bool IsCalm { get; init; } = true;
+
+    public long AllocatedBytes { get; init; } = GC.GetTotalAllocatedBytes();
 }

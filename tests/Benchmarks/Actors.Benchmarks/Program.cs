@@ -140,7 +140,7 @@ internal static class Program
         var known = Enum.GetValues<ShopPart>().ToDictionary(part => part.Name(), part => (ShopPart?)part);
         var all = string.Join(',', known.Keys);
         var parts = List("--parts", $"What is measured: {all}", all, text => known.GetValueOrDefault(text));
-        var rounds = Number("--rounds", "How often the parts start, rates and idle are measured", 3);
+        var rounds = Number("--rounds", "How often the parts from start to idle are measured", 3);
         var seconds = Number("--seconds", "Length of each of their measurements in seconds", 10);
         var warmup = WarmupOption();
         var outstanding = Number("--outstanding", "Requests in flight for the rates", 64);

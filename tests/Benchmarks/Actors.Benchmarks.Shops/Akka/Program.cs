@@ -30,7 +30,8 @@ else if (builder.Setting("system") == "actors-ordinary")
     AddActors<OrdinaryCart>();
 else
     AddActors<Cart>();
-Shop.Run<CartItems>(builder);
+Shop.Run<CartItems>(builder, app => app.MapGet("/relay", (int teams, int seconds, bool sends) =>
+    Relay.RunAsync(new Entities<Relay>(app.Services.GetRequiredService<ActorSystem>()), teams, seconds, sends)));
 
 void AddActors<TCart>() where TCart : class
 {
@@ -44,7 +45,11 @@ void AddActors<TCart>() where TCart : class
         """;
     builder.AddActors("app", shop =>
     {
-        shop.AddEntity<TCart>("carts").AddProjection<Demand>("demand");
+        shop.AddEntity<TCart>("carts");
+        if (builder.Setting("relays") == bool.TrueString)
+            shop.AddEntity<Relay>("relays");
+        if (builder.Setting("system") == "actors-projection")
+            shop.AddProjection<Demand>("demand");
         shop.ConfigureAkka(akka => akka.AddHocon($"{Common}\n{config}", HoconAddMode.Prepend));
         shop.FastFailover = builder.Setting("system") != "actors-resolver";
     });

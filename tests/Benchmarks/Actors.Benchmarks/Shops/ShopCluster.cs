@@ -79,6 +79,9 @@ internal sealed class ShopCluster(ShopOrder order) : IDisposable
         return true;
     }
 
+    public async Task<long> AllocatedBytesAsync(CancellationToken cancellation) =>
+        (await StatusesAsync(cancellation)).Sum(status => status.AllocatedBytes);
+
     /// <summary>Prints a line with the time of day, as in the logs of the nodes.</summary>
     public void Log(string line) => Report.Progress($"{DateTime.Now:HH:mm:ss.fff} {order.System.Name}: {line}");
 
@@ -110,8 +113,11 @@ internal sealed class ShopCluster(ShopOrder order) : IDisposable
     }
 
     private string[] CommandLine(int node, string database) => Machine.In(order.Network, node).CommandLine(
+    [
         "sh", "-c", """exec "$@" >>"$0" 2>&1""", Path.Combine(order.Options.Logs, $"{order.System.Name}-n{node}.log"),
-        "dotnet", order.System.Program, $"--urls={ShopClient.UrlOf(node)}", $"--system={order.System.Name}", $"--node=n{node}",
+        "env", "-u", "DOTNET_TieredPGO", "-u", "DOTNET_GCgen0size",       // these are for the load generator
+        .. order.System.Dotnet, $"--urls={ShopClient.UrlOf(node)}", $"--system={order.System.Name}", $"--node=n{node}",
         $"--host={Network.Address(node)}", $"--hosts={string.Join(',', Numbers.Select(Network.Address))}",
-        $"--data={_folder}/n{node}", $"--database={database}");
+        $"--data={_folder}/n{node}", $"--database={database}", $"--relays={order.Options.Parts.Contains(ShopPart.Messages)}",
+    ]);
 }

@@ -25,7 +25,7 @@ internal sealed class ShopFaults(ShopCluster cluster, ShopOrder order, Cancellat
     /// <summary>The kinds take turns, so that a noisy minute affects all.</summary>
     public static IEnumerable<ShopPart> Plan(ShopRun.Options options) =>
         from turn in Enumerable.Range(0, Math.Max(options.Strikes, options.Restarts))
-        from part in options.Parts.Except([ShopPart.Start, ShopPart.Rates, ShopPart.Idle])
+        from part in options.Parts.Where(part => part > ShopPart.Idle).Distinct()
         where turn < (part is ShopPart.Restart ? options.Restarts : options.Strikes)
         select part;
 

@@ -4,11 +4,21 @@ using Actors.Benchmarks.Systems;
 
 namespace Actors.Benchmarks.Shops;
 
+/// <param name="Name">Such as <c>reads</c>.</param>
+/// <param name="AllocatedBytes">For each request, by the nodes.</param>
+internal sealed record ShopRate(string Name, DriveResult Result, double AllocatedBytes);
+
+/// <summary>Each is a number in a second: one at a time, and many at once.</summary>
+internal sealed record RelayResult(double Asks, double Sends, double ManySends);
+
 /// <param name="IdlePercent">The processor time of all servers at rest, in per cent of a core.</param>
-internal sealed record RoundResult(string System, List<string> Versions, DriveResult? Writes, DriveResult? Reads, double? IdlePercent)
+internal sealed record RoundResult(string System, List<string> Versions, List<ShopRate> Rates, double? IdlePercent)
 {
     /// <summary>The writes around the 30th second of load, and those after the compiler has finished.</summary>
     public DriveResult[]? Start { get; init; }
+
+    /// <summary>Null for a peer.</summary>
+    public RelayResult? Relay { get; init; }
 }
 
 /// <summary>One round of one system: its rates, and its processor time at rest.</summary>
@@ -17,14 +27,21 @@ internal sealed class ShopRound(ShopCluster cluster, ShopRun.Options options, Ca
     public const string Command = "shop-round";
 
     private const int Carts = 1000;
+    private const int ManyCarts = 1_000_000;
     private const int FullCart = 20;
     private const int ReadCart = 5;
+    private const int ReadWarmupSeconds = 3;
+    private const int RelaySeconds = 4;
     private const int EarlySecond = 30;
     private const int EarlySeconds = 4;
     private const int WarmSecond = 90;
 
     private static readonly TimeSpan PauseBeforeRest = TimeSpan.FromSeconds(3);
 
+    /// <summary>The scrubber of a node begins its daily pass a minute after the start. Rest is measured before that.</summary>
+    private static readonly TimeSpan LatestRest = TimeSpan.FromSeconds(55);
+
+    private readonly Stopwatch _age = Stopwatch.StartNew();
     private long _writes;
 
     private static int AnyNode => Random.Shared.Next(Site.Servers) + 1;
@@ -32,12 +49,24 @@ internal sealed class ShopRound(ShopCluster cluster, ShopRun.Options options, Ca
     public static async Task<RoundResult> RunAsync(ShopOrder order, CancellationToken cancellation)
     {
         using var cluster = new ShopCluster(order);
-        await cluster.StartAsync(cancellation);
         var round = new ShopRound(cluster, order.Options, cancellation);
-        var start = order.Options.Parts.Contains(ShopPart.Start) ? await round.StartAsync() : null;
-        var (writes, reads) = order.Options.Parts.Contains(ShopPart.Rates) ? await round.RatesAsync() : default;
+        await cluster.StartAsync(cancellation);
         double? idle = order.Options.Parts.Contains(ShopPart.Idle) ? await round.IdleAsync() : null;
-        return new RoundResult(order.System.Name, cluster.Versions, writes, reads, idle) { Start = start };
+        var start = order.Options.Parts.Contains(ShopPart.Start) ? await round.StartAsync() : null;
+        var rates = await round.RatesAsync();
+        var relay = order.Options.Parts.Contains(ShopPart.Messages) && !order.System.UsesPostgres ? await round.RelayAsync() : null;
+        return new RoundResult(order.System.Name, cluster.Versions, rates, idle) { Start = start, Relay = relay };
+    }
+
+    private async Task<RelayResult> RelayAsync()
+    {
+        for (var warm = 0; warm < (options.Warmup ?? EarlySecond); warm += RelaySeconds)
+            await HopsAsync(options.Outstanding, sends: true);
+        var many = await HopsAsync(options.Outstanding, sends: true);
+        return new RelayResult(await HopsAsync(teams: 1, sends: false), await HopsAsync(teams: 1, sends: true), many);
+
+        Task<double> HopsAsync(int teams, bool sends) =>
+            cluster.Client.GetAsync<double>(node: 1, $"relay?teams={teams}&seconds={RelaySeconds}&sends={sends}", cancellation);
     }
 
     private async Task<DriveResult[]> StartAsync()
@@ -46,28 +75,49 @@ internal sealed class ShopRound(ShopCluster cluster, ShopRun.Options options, Ca
         await driver.MeasureAsync(options.Outstanding, EarlySecond - (EarlySeconds / 2));
         var early = await MeasureAsync("early writes", WriteAsync, EarlySeconds);
         await driver.MeasureAsync(options.Outstanding, WarmSecond - EarlySecond);
-        return [early, await MeasureAsync("warm writes", WriteAsync, options.Seconds)];
+        return [early.Result, (await MeasureAsync("warm writes", WriteAsync, options.Seconds)).Result];
     }
 
-    private async Task<(DriveResult Writes, DriveResult Reads)> RatesAsync()
+    private async Task<List<ShopRate>> RatesAsync()
+    {
+        // Reads come first, so that no compaction of the writes runs beside them.
+        (ShopPart Part, string Name, Func<Task> Request)[] all =
+        [
+            (ShopPart.Rates, "reads", ReadAsync),
+            (ShopPart.Rates, "writes", WriteAsync),
+            (ShopPart.Mixed, "mixed requests", MixedAsync),
+            (ShopPart.Many, "cold reads", ReadOneOfManyAsync),
+        ];
+        var chosen = Array.FindAll(all, rate => options.Parts.Contains(rate.Part));
+        if (chosen.Length > 0)
+            await WarmUpAsync();
+        List<ShopRate> rates = [];
+        foreach (var (_, name, request) in chosen)
+            rates.Add(await MeasureAsync(name, request, options.Seconds));
+        return rates;
+    }
+
+    private async Task WarmUpAsync()
     {
         cluster.Log("warming up");
         await Parallel.ForAsync(0, Carts * ReadCart, new ParallelOptions { MaxDegreeOfParallelism = options.Outstanding }, async (i, _) =>
             await cluster.Client.AddAsync(AnyNode, $"r{i % Carts}", $"item{i / Carts}", cancellation));
         var mixed = new Driver(() => Random.Shared.Next(2) == 0 ? WriteAsync() : ReadAsync(), [], cancellation);
         await mixed.WarmUpAsync(options.Outstanding, options.Warmup);
-        return (await MeasureAsync("writes", WriteAsync, options.Seconds), await MeasureAsync("reads", ReadAsync, options.Seconds));
+        await new Driver(ReadAsync, [], cancellation).MeasureAsync(options.Outstanding, ReadWarmupSeconds);
     }
 
-    private async Task<DriveResult> MeasureAsync(string name, Func<Task> request, int seconds)
+    private async Task<ShopRate> MeasureAsync(string name, Func<Task> request, int seconds)
     {
+        var allocated = await cluster.AllocatedBytesAsync(cancellation);
+
         // The cluster counts the servers' time, because the processes of PostgreSQL come and go.
         var before = cluster.CpuSeconds();
         var result = await new Driver(request, [], cancellation).MeasureAsync(options.Outstanding, seconds);
         var servers = cluster.CpuSeconds() - before;
         result = result with { ServerCpuSeconds = servers, OtherCpuSeconds = Math.Max(0, result.OtherCpuSeconds - servers) };
         cluster.Log($"{result.PerSecond:n0} {name}/s, p99 {result.P99Ms:f1} ms, {result.Errors} failed {result.FirstError}");
-        return result;
+        return new ShopRate(name, result, (await cluster.AllocatedBytesAsync(cancellation) - allocated) / Math.Max(1.0, result.Operations));
     }
 
     private async Task<double> IdleAsync()
@@ -76,7 +126,7 @@ internal sealed class ShopRound(ShopCluster cluster, ShopRun.Options options, Ca
         var isCalm = await cluster.SettleAsync(cancellation);
         var before = cluster.CpuSeconds();
         var clock = Stopwatch.StartNew();
-        await Task.Delay(TimeSpan.FromSeconds(options.Seconds), cancellation);
+        await Task.Delay(TimeSpan.FromSeconds(Math.Clamp((LatestRest - _age.Elapsed).TotalSeconds, 1, options.Seconds)), cancellation);
         var percent = 100 * (cluster.CpuSeconds() - before) / clock.Elapsed.TotalSeconds;
         cluster.Log($"{percent:f1} % of a core at rest{(isCalm ? "" : ", not calm")}");
         return percent;
@@ -91,4 +141,16 @@ internal sealed class ShopRound(ShopCluster cluster, ShopRun.Options options, Ca
     }
 
     private Task ReadAsync() => cluster.Client.ReadAsync(AnyNode, $"r{Random.Shared.Next(Carts)}", cancellation);
+
+    // The reads go to the carts that are being written.
+    private Task MixedAsync()
+    {
+        if (Random.Shared.Next(10) == 0)
+            return WriteAsync();
+        var slot = Random.Shared.Next(Carts);
+        var generation = ((Interlocked.Read(ref _writes) / Carts) + (slot % FullCart)) / FullCart;
+        return cluster.Client.ReadAsync(AnyNode, $"w{slot}-{generation}", cancellation);
+    }
+
+    private Task ReadOneOfManyAsync() => cluster.Client.ReadAsync(AnyNode, $"r{Random.Shared.Next(ManyCarts)}", cancellation);
 }

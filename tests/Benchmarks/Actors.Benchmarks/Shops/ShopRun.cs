@@ -8,6 +8,9 @@ internal enum ShopPart
 {
     Start,
     Rates,
+    Mixed,
+    Many,
+    Messages,
     Idle,
     KillYoung,
     KillOldest,
@@ -44,7 +47,7 @@ internal static class ShopRun
         using var relay = CloudProfile.IsOn ? CloudProfile.NewRelay() : null;
         using var network = Network.Create(Network.OfThisProcess, Site.Servers, relay);
         var failures = 0;
-        var hasRounds = options.Parts.Any(part => part is ShopPart.Start or ShopPart.Rates or ShopPart.Idle);
+        var hasRounds = options.Parts.Any(part => part <= ShopPart.Idle);
         var turns = Enumerable.Range(0, options.Rounds).SelectMany(round => round % 2 == 0 ? systems : systems.Reverse());
         var rounds = await RunEachAsync<RoundResult>(ShopRound.Command, hasRounds ? turns : []);
         ShopTables.Print(rounds);

@@ -15,14 +15,20 @@ internal sealed record ShopSystem(string Name, string Project, bool UsesPostgres
 
     public string Program => Path.Combine(Folder ?? Path.Combine(Metadata("Shops"), Project, Metadata("ShopOutput")), $"{Project}Shop.dll");
 
+    /// <summary>A peer runs with the defaults of .NET, as its users run it. A tuned one has the settings of our template.</summary>
+    public string[] Dotnet => UsesPostgres && !Name.EndsWith("-tuned", StringComparison.Ordinal)
+        ? ["dotnet", "exec", "--runtimeconfig", Path.Combine(Metadata("Shops"), "Peer.runtimeconfig.json"), Program]
+        : ["dotnet", Program];
+
     public static ShopSystem Named(string name, string? orleansClone) => name switch
     {
-        "actors" or "actors-ordinary" or "actors-resolver" => new(name, "Akka", UsesPostgres: false),
+        "actors" or "actors-projection" or "actors-ordinary" or "actors-resolver" => new(name, "Akka", UsesPostgres: false),
         "akka-sql" => new(name, "Akka", UsesPostgres: true),
-        "orleans" => new(name, "Orleans", UsesPostgres: true) { Scripts = OrleansScripts(orleansClone) },
+        "orleans" or "orleans-tuned" => new(name, "Orleans", UsesPostgres: true) { Scripts = OrleansScripts(orleansClone) },
         _ when Path.IsPathRooted(name) => new(Path.GetFileName(name), "Akka", UsesPostgres: false) { Folder = name },
         _ => throw new BenchmarkException(
-            $"--systems: '{name}' is no system: write actors, actors-ordinary, actors-resolver, akka-sql, orleans, or a build's full path"),
+            $"--systems: '{name}' is no system: write actors, actors-projection, actors-ordinary, actors-resolver, akka-sql, orleans, "
+            + "orleans-tuned, or a build's full path"),
     };
 
     public void Build()

@@ -9,12 +9,10 @@ internal static class ShopTables
     {
         if (rounds is [{ Start: not null }, ..])
             PrintStart(rounds.ToLookup(round => round.System, round => round.Start!));
-        if (rounds is [{ Writes: not null }, ..])
-        {
-            PrintRates("writes", rounds.ToLookup(round => round.System, round => round.Writes!));
-            PrintRates("reads", rounds.ToLookup(round => round.System, round => round.Reads!));
-        }
-
+        foreach (var rates in rounds.SelectMany(round => round.Rates, (round, rate) => (round.System, rate)).GroupBy(each => each.rate.Name))
+            PrintRates(rates.Key, rates.ToLookup(each => each.System, each => each.rate));
+        if (rounds.Any(round => round.Relay is not null))
+            PrintRelays(rounds.Where(round => round.Relay is not null).ToLookup(round => round.System, round => round.Relay!));
         if (rounds is [{ IdlePercent: not null }, ..])
             PrintIdle(rounds.ToLookup(round => round.System, round => round.IdlePercent!.Value));
     }
@@ -35,25 +33,25 @@ internal static class ShopTables
         }
     }
 
-    private static void PrintRates(string name, ILookup<string, DriveResult> systems)
+    private static void PrintRates(string name, ILookup<string, ShopRate> systems)
     {
         var first = systems.First();
         var ratio = $"{first.Key} ÷ this";
         Report.Table(
             $"HTTP {name} of carts",
-            ["system", "rounds", $"{name}/s", ratio, "p99, ms", ratio, "server CPU, µs", "client CPU, µs", "other programs", "failed"],
+            ["system", "rounds", "per second", ratio, "p99, ms", "server CPU, µs", "client CPU, µs", "bytes", "other programs", "failed"],
             systems.Select(runs => new[]
             {
-                runs.Key, $"{runs.Count()}",
-                $"{Median(runs, run => run.PerSecond):n0}", Ratio(runs, run => run.PerSecond),
-                $"{Median(runs, run => run.P99Ms):f1}", Ratio(runs, run => run.P99Ms),
+                runs.Key, $"{runs.Count()}", $"{Median(runs, run => run.PerSecond):n0}",
+                Statistics.Ratio(first.Select(run => run.Result.PerSecond), runs.Select(run => run.Result.PerSecond)),
+                $"{Median(runs, run => run.P99Ms):f1}",
                 $"{Median(runs, run => run.ServerMicrosPerOperation):f0}", $"{Median(runs, run => run.ClientMicrosPerOperation):f0}",
-                $"{runs.Max(run => run.OtherPercentOfMachine):f0} %", $"{runs.Sum(run => run.Errors)}",
+                $"{Statistics.Median(runs.Select(run => run.AllocatedBytes)):n0}",
+                $"{runs.Max(run => run.Result.OtherPercentOfMachine):f0} %", $"{runs.Sum(run => run.Result.Errors)}",
             }));
 
-        string Ratio(IEnumerable<DriveResult> runs, Func<DriveResult, double> value) => $"{Median(first, value) / Median(runs, value):f2}";
-
-        static double Median(IEnumerable<DriveResult> runs, Func<DriveResult, double> value) => Statistics.Median(runs.Select(value));
+        static double Median(IEnumerable<ShopRate> runs, Func<DriveResult, double> value) =>
+            Statistics.Median(runs.Select(run => value(run.Result)));
     }
 
     private static void PrintStart(ILookup<string, DriveResult[]> systems) => Report.Table(
@@ -64,6 +62,17 @@ internal static class ShopTables
             runs.Key, $"{runs.Count()}", $"{Statistics.Median(runs.Select(run => run[0].PerSecond)):n0}",
             $"{Statistics.Median(runs.Select(run => run[1].PerSecond)):n0}",
             $"{Statistics.Median(runs.Select(run => run[0].PerSecond / run[1].PerSecond)):f2}",
+        }));
+
+    private static void PrintRelays(ILookup<string, RelayResult> systems) => Report.Table(
+        "Messages between entities",
+        ["system", "rounds", "a writing Ask, ms", "a Send, ms", "Send ÷ Ask", "messages/s"],
+        systems.Select(runs => new[]
+        {
+            runs.Key, $"{runs.Count()}", $"{Statistics.Median(runs.Select(run => 1000 / run.Asks)):f2}",
+            $"{Statistics.Median(runs.Select(run => 1000 / run.Sends)):f2}",
+            Statistics.Ratio(runs.Select(run => run.Asks), runs.Select(run => run.Sends)),
+            $"{Statistics.Median(runs.Select(run => run.ManySends)):n0}",
         }));
 
     private static void PrintIdle(ILookup<string, double> systems) => Report.Table(

@@ -44,7 +44,7 @@ public sealed class SimulatedCluster
     /// <summary>Replaces services in each process, after the application has added its own. Set it before the start.</summary>
     public Action<IServiceCollection>? ConfigureServices { get; set; }
 
-    /// <summary>What <see cref="StartAsync"/> draws from. The default lacks partitions, stalled disks and blocked pools.</summary>
+    /// <summary>For <see cref="StartAsync"/>. The default lacks partitions, stalled disks, blocked pools and wrong clocks.</summary>
     public IReadOnlyList<FaultKind> FaultKinds { get; set; } = [.. FaultInjector.DefaultKinds];
 
     /// <summary>The nodes, whether they run or not.</summary>

@@ -42,6 +42,9 @@ public sealed class SimulatedNode
     /// <summary>True when its host has started, and does not stop.</summary>
     public bool IsRunning => Process is { Services: not null, IsStopping: false };
 
+    /// <summary>How far its wall clock is ahead of the test's. Only <see cref="TestKit.FaultKind.ClockJump"/> changes it.</summary>
+    public TimeSpan ClockError => Clock.Error;
+
     /// <summary>As <see cref="SimulatedCluster.Http"/>, for this node alone.</summary>
     public HttpClient Http => field ??= LoadBalancer.ClientFor([this], _cluster.RandomFor($"http {Name}"));
 
@@ -54,6 +57,8 @@ public sealed class SimulatedNode
     internal NodeAddress Address { get; }
 
     internal MemoryDisk Disk { get; }
+
+    internal NodeClock Clock { get; } = new();
 
     internal NodeProcess? Process { get; private set; }
 
@@ -104,7 +109,7 @@ public sealed class SimulatedNode
         if (_holds > 0 || Process is { IsDead: false })
             return;
         Starts++;
-        Process = new NodeProcess(_cluster, this);
+        Process = new NodeProcess(_cluster, this) { Clock = Clock };
         _cluster.RunLog.Write(Process.Name, "starts");
         Process.Start(_cluster.RandomFor(Process.Name).Between(TimeSpan.Zero, LongestLaunch));
         _ = RestartAfterAsync(Process);

@@ -17,7 +17,9 @@ internal sealed class FaultInjector(SimulatedCluster cluster, IReadOnlyList<int>
         FaultKind.RollingRestart,
     ];
 
-    private static readonly FaultKind[] Kinds = [.. DefaultKinds, FaultKind.Partition, FaultKind.DiskStall, FaultKind.BlockedPool];
+    private static readonly FaultKind[] Kinds =
+        [.. DefaultKinds, FaultKind.Partition, FaultKind.DiskStall, FaultKind.BlockedPool, FaultKind.ClockDrift, FaultKind.ClockJump];
+
     private static readonly TimeSpan TimeForEachFault = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan LongestFault = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan LongestAim = TimeSpan.FromSeconds(1);
@@ -34,6 +36,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, IReadOnlyList<int>
     public bool AreRunning => _begun.Exists(fault => !fault.IsCompleted);
 
     public Task Ended => Task.WhenAll(_begun);
+
+    private ClockFaults Clocks => field ??= new ClockFaults(cluster.RandomFor("clocks"));
 
     /// <summary>Half of the faults wait for a request or a write, because chance seldom hits the milliseconds after those.</summary>
     public FaultPlan Draw(int count, IReadOnlyList<FaultKind> kinds)
@@ -149,6 +153,12 @@ internal sealed class FaultInjector(SimulatedCluster cluster, IReadOnlyList<int>
                 return HoldAsync(machine, process, change => process.Pauses += change, end);
             case FaultKind.BlockedPool when Machine.Current is { } machine:
                 return HoldAsync(machine, process, change => process.PoolBlocks += change, end);
+            case FaultKind.ClockDrift when Machine.Current is { } machine:
+                return Clocks.DriftAsync(machine, node.Clock, end);
+            case FaultKind.ClockJump when Machine.Current is not null:
+                return Clocks.JumpAsync(node.Clock, end);
+            case FaultKind.ClockDrift or FaultKind.ClockJump:
+                throw new NotSupportedException($"the fault {kind} needs virtual time: leave it out where HasVirtualTime is false");
             default:        // in real time, nothing can hold the threads of one host
                 return IsolateAsync();
         }

@@ -59,14 +59,9 @@ internal sealed class Machine
     public IEnumerable<(Work Work, TimeSpan Left)> Waiting =>
         _events.UnorderedItems.Where(each => !each.Element.IsDropped).Select(each => (each.Element, each.Priority.Due - Now));
 
-    public DateTime ReadWallClock() => Epoch + ReadClock() + Skipped;
+    public DateTime ReadWallClock() => Epoch + _origin + ReadNow() + Skipped + Owner.Clock.Error;
 
-    public TimeSpan ReadClock()
-    {
-        if (++_clockReads > ReadsOfBusyWait)
-            Now += TimeSpan.FromMicroseconds(10);
-        return _origin + Now;
-    }
+    public TimeSpan ReadClock() => _origin + Owner.Clock.ReadingAt(ReadNow());
 
     /// <summary>Adds a value to the <see cref="Hash"/>.</summary>
     /// <param name="deed">What the running owner does with that value, such as "sends a frame".</param>
@@ -91,7 +86,7 @@ internal sealed class Machine
         if (delay == TimeSpan.Zero)
             _runnable.Add(work);
         else
-            _events.Enqueue(work, (Now + delay, _order++));
+            _events.Enqueue(work, (Now + owner.Clock.TimeFor(delay), _order++));
         return work;
     }
 
@@ -145,6 +140,13 @@ internal sealed class Machine
         }
 
         return null;
+    }
+
+    private TimeSpan ReadNow()
+    {
+        if (++_clockReads > ReadsOfBusyWait)
+            Now += TimeSpan.FromMicroseconds(10);
+        return Now;
     }
 
     private void AddToHash(ulong value) => Hash = Fnv.Scramble(Hash ^ value);

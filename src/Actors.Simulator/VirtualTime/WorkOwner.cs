@@ -11,6 +11,8 @@ internal class WorkOwner(string name)
 
     public ulong Id { get; } = Fnv.Hash(name);
 
+    public NodeClock Clock { get; init; } = new();
+
     /// <summary>The work of a dead owner is dropped.</summary>
     public bool IsDead { get => _isDead; protected set => _isDead = value; }
 

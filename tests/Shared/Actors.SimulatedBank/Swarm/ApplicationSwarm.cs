@@ -79,6 +79,8 @@ public sealed class ApplicationSwarm
         var faults = _isOrderly ? 1 : _random.Next(2, 5);
         await _cluster.StartAsync(faults, nodes: _random.Next(6) == 0 ? 4 : 3);
         _frontEnd = _cluster.AddFrontEnd<ApplicationSwarm>("--Shape=front");
+        if (_cluster.HasVirtualTime && !_isOrderly && _random.Next(2) == 0)
+            DisturbClocks();
         var changes = _releases?.RollOutAndBackAsync() ?? _random.Next(4) switch
         {
             0 => ChangeNodesAsync(),
@@ -95,6 +97,14 @@ public sealed class ApplicationSwarm
         }
 
         await changes;
+    }
+
+    // A wrong clock shows only beside another fault, so it lasts as long as those.
+    private void DisturbClocks()
+    {
+        var time = TimeSpan.FromMilliseconds(_random.Next(5_000, 15_000));
+        _ = _cluster.InjectAsync(FaultKind.ClockDrift, time, Processes);
+        _ = _cluster.InjectAsync(FaultKind.ClockJump, time * _random.NextDouble(), _random.GetItems(Processes, 1));
     }
 
     private async Task ChangeNodesAsync()

@@ -1,4 +1,5 @@
 using Actors.Replication;
+using Actors.Simulator;
 using Actors.Typed;
 
 namespace Actors.SimulatedBank;
@@ -12,12 +13,14 @@ namespace Actors.SimulatedBank;
 [Name("seats")] public sealed record Seats(List<int> Numbers);
 
 /// <summary>A seat booking with a mutable state. The result of a payment races with the timer of its hold.</summary>
-public sealed class Show(Witness witness)
+public sealed class Show(Witness witness, SimulatedNode node)
     : Entity<Seats, Charge>, IHandlesAsync<Reserve, Entries>, IHandles<GetEntries, Entries>, IHandles<Expire>, IHandles<Charged>
 {
     private const int MostHolds = 3;
 
     protected override Seats Initial => new([]);
+
+    private DateTimeOffset TrueTime => DateTimeOffset.UtcNow - node.ClockError;
 
     public Entries Handle(GetEntries request) => new([.. State.Numbers]);
 
@@ -25,7 +28,7 @@ public sealed class Show(Witness witness)
     {
         var time = TimeSpan.FromMilliseconds(request.Milliseconds);
         Record(new Booked(request.Number, 0));
-        Schedule($"{request.Number}", time, new Expire(request.Number, WallTime + time));
+        Schedule($"{request.Number}", time, new Expire(request.Number, TrueTime + time));
         await Task.Delay(request.Number % 20);
         if (request.Number % 2 == 0)
             Emit(new Charge(request.Number));
@@ -34,7 +37,7 @@ public sealed class Show(Witness witness)
 
     public void Handle(Expire message)
     {
-        witness.Require(DateTimeOffset.UtcNow >= message.Due, "No Timer Is Early", $"{message}");
+        witness.Require(TrueTime >= message.Due, "No Timer Is Early", $"{message}");
         Record(new Booked(-message.Number, 0));
     }
 

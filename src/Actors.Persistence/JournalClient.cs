@@ -2,6 +2,7 @@ using System.Text;
 using Actors.Hosting.Journals;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Import;
+using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Wire;
@@ -32,6 +33,8 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     public bool SyncsSlowly => Batches.SyncsSlowly;
 
     public EntityJournal Entities => field ?? LazyInitializer.EnsureInitialized(ref field, () => new EntityJournal(this));
+
+    public WaiterSigns Waiters => field ?? LazyInitializer.EnsureInitialized(ref field, () => new WaiterSigns(this));
 
     private WriteBatches Batches => field ?? LazyInitializer.EnsureInitialized(ref field, NewBatches);
 

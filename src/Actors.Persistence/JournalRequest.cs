@@ -50,6 +50,9 @@ internal enum JournalRequest : byte
     /// <summary>A <see cref="EntityStore.ParcelMark"/>. From the ninth level on.</summary>
     MarkParcel = 18,
 
+    /// <summary>It only publishes <see cref="Topics.Waiters"/>. From the ninth level on.</summary>
+    NoteWaiter = 19,
+
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,

@@ -14,6 +14,7 @@ internal static class Topics
     public const int AllEvents = 0;
     public const int NewIds = 1;
     public const int DueEntities = 2;
+    public const int Waiters = 3;
 
     private const int MaxPerWrite = 256;
 

@@ -141,6 +141,43 @@ public sealed class RestTests : IDisposable
         IEnumerable<TimeSpan> KnownLags() => _workers.Values.SelectMany(worker => worker.Runs).Select(run => run.Lag).OfType<TimeSpan>();
     }
 
+    [Fact, Gate]
+    public void A_busy_projection_commits_seldom_until_a_caller_waits_for_it()
+    {
+        Begin();
+        var journal = JournalAt(_nodes[Nodes[0]]);
+        var written = 0;
+        Load(TimeSpan.FromSeconds(1));
+
+        var calm = Load(TimeSpan.FromSeconds(1));
+        var waits = Enumerable.Range(written - 20, 10)
+            .Select(id => ProjectionWait.RunAsync(_workers[Nodes[1]].Parts, $"cart-{id}", TimeSpan.FromSeconds(10), default)).ToList();
+        var awaited = Load(TimeSpan.FromSeconds(1));
+        Load(FeedPace.Hurry);
+
+        Assert.All(waits, wait => Assert.True(wait.IsCompletedSuccessfully));
+        Assert.InRange(calm, 3 * 3, 3 * 12);
+        Assert.InRange(awaited, 3 * calm, long.MaxValue);
+        Assert.InRange(Load(TimeSpan.FromSeconds(1)), 1, awaited / 3);
+
+        // Returns the commits of the three slices.
+        long Load(TimeSpan time)
+        {
+            var before = Commits();
+            for (var step = 0; step < time.TotalMilliseconds; step++)
+            {
+                _ = journal.WriteAsync($"cart-{written++}", 1, [(new byte[1], [])]);
+                _ = journal.WriteAsync($"cart-{written++}", 1, [(new byte[1], [])]);
+                _simulation.RunFor(TimeSpan.FromMilliseconds(1));
+            }
+
+            return Commits() - before;
+        }
+
+        long Commits() => Run(_nodes[Nodes[0]].Replication.StatusAsync(TimeSpan.FromSeconds(1)))
+            .Where(replica => replica.Group == Model).Max(replica => replica.LastIndex);
+    }
+
     private IReadOnlyList<SliceStatus> Slices()
     {
         var node = _nodes[Nodes[0]];

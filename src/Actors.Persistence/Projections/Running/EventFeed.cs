@@ -13,9 +13,6 @@ internal sealed class EventFeed(
 
     private const int MaxBytes = 4 << 20;
 
-    /// <summary>The pause of a feed that keeps up with a busy journal. Each batch costs a read and a commit, however small it is.</summary>
-    private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(20);
-
     /// <summary>A read that has found the end of a group proves a lag of zero for this long.</summary>
     private static readonly TimeSpan EndLasts = TimeSpan.FromSeconds(5);
 
@@ -81,6 +78,7 @@ internal sealed class EventFeed(
         {
             var (tag, client) = (parts.Source.TagName, await journal.ReaderAsync(group).ConfigureAwait(false));
             var listener = parts.NewsOf(client.Group).Listen(Topics.OfTag(tag), stop);
+            var pace = new FeedPace(parts, client, parts.NewsOf(client.Group).Listen(Topics.Waiters, stop));
             for (var after = reached[group]; ;)
             {
                 await RoomAsync(stop).ConfigureAwait(false);
@@ -92,12 +90,13 @@ internal sealed class EventFeed(
                 if (page.MissesEvents)
                     await MissedAsync(stop).ConfigureAwait(false);
                 await AddAsync(group, client, page.Events, stop).ConfigureAwait(false);
+                pace.Count(page.Events.Count);
                 after = page.Seen;
                 if (after < page.Last)
                     continue;
                 Change(() => _endSeenAt[group] = askedAt);
                 if (page.Events.Count > 1)
-                    await parts.PauseAsync(BusyPause, stop).ConfigureAwait(false);
+                    await pace.PauseAsync(stop).ConfigureAwait(false);
                 await news.WaitAsync(LongestWait, parts.Time, CancellationToken.None)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

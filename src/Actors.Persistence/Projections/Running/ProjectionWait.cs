@@ -47,6 +47,8 @@ internal static class ProjectionWait
                     return;     // otherwise the offset is of another journal
             }
 
+            if (parts.Time.GetElapsedTime(start) > FeedPace.ShortPause)
+                _ = client.Waiters.GiveAsync();
             await parts.Time.PauseAsync(pause, stop).ConfigureAwait(false);
         }
 

@@ -1,0 +1,56 @@
+namespace Actors.Persistence.Projections;
+
+/// <summary>The pauses of a feed that keeps up with one busy group. Each batch costs a read and a commit, however small it is.</summary>
+/// <param name="waiters">Hears of callers that wait for a projection.</param>
+internal sealed class FeedPace(ProjectionParts parts, JournalClient journal, JournalNews.Listener waiters)
+{
+    public static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>After a caller's sign, the pauses stay short for so long. Callers that continue to wait give the next one before.</summary>
+    public static readonly TimeSpan Hurry = TimeSpan.FromSeconds(2);
+
+    /// <summary>From 250 events a second on, a feed pauses for long.</summary>
+    private const int EventsOfLongPause = 50;
+
+    private static readonly TimeSpan LongPause = TimeSpan.FromMilliseconds(200);
+
+    private Task _sign = waiters.NextAsync();
+    private long? _awaitedAt;
+    private long _countedSince = parts.Time.GetTimestamp();
+    private int _events;
+    private bool _isBusy;
+
+    public void Count(int events) => _events += events;
+
+    /// <summary>Call it at the end of the group, when the last page had several events.</summary>
+    public async Task PauseAsync(CancellationToken stop)
+    {
+        await parts.PauseAsync(ShortPause, stop).ConfigureAwait(false);
+
+        // Below that level, no caller can give a sign.
+        if (IsBusy() && !IsAwaited() && await journal.Entities.HasLevelAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
+            await _sign.WaitAsync(LongPause - ShortPause, parts.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private bool IsBusy()
+    {
+        var time = parts.Time.GetElapsedTime(_countedSince);
+        if (time < LongPause)
+            return _isBusy;
+        _isBusy = _events >= EventsOfLongPause * (time / LongPause);
+        _events = 0;
+        _countedSince = parts.Time.GetTimestamp();
+        return _isBusy;
+    }
+
+    private bool IsAwaited()
+    {
+        if (_sign.IsCompleted)
+        {
+            _sign = waiters.NextAsync();
+            _awaitedAt = parts.Time.GetTimestamp();
+        }
+
+        return _awaitedAt is { } at && parts.Time.GetElapsedTime(at) < Hurry;
+    }
+}

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Members;
@@ -9,15 +10,13 @@ namespace Actors.Durable;
 internal delegate Task DueWork(EntityJournal journal, string id, CancellationToken stop);
 
 /// <summary>Follows one <see cref="DueList"/> of one journal group. While that is empty, it reads nothing.</summary>
-/// <remarks>Retries have their own pass, so that stuck entities never hide new work.</remarks>
+/// <remarks>Retries and backlogs have their own pass, so that they never hide new work.</remarks>
 internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
 {
-    private const int MaxRunning = 256;
-
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    /// <summary>A slower entity may leave its place in the <see cref="DueWindow"/> to the next one.</summary>
-    private static readonly TimeSpan SlowWork = TimeSpan.FromMilliseconds(500);
+    /// <summary>When the pass for new work has been behind for so long, it leaves the backlog to the other pass.</summary>
+    private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(1);
 
     private volatile byte[] _cursor = [];
 
@@ -46,15 +45,26 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
 
     private async Task FollowAsync(JournalNews.Listener news, CancellationToken stop)
     {
-        for (var running = new DueWindow(MaxRunning); !stop.IsCancellationRequested;)
+        var running = new DueWindow(DueWindow.DefaultPlaces);
+        for ((byte[] End, long SeenAt)? backlog = null; !stop.IsCancellationRequested;)
         {
             var change = news.NextAsync();
             var page = await journal.ReadDueAsync(list, _cursor).ConfigureAwait(false);
+            if (page.HasMore)
+                backlog ??= (DueList.CursorAfter(await journal.Events.PresentAsync().ConfigureAwait(false)), Stopwatch.GetTimestamp());
             await StartAsync(page.Items, running, stop).ConfigureAwait(false);
             if (page.Items is [.., var last])
                 _cursor = last.Cursor;
             if (!page.HasMore)
+            {
+                backlog = null;
                 await change.WaitAsync(stop).ConfigureAwait(false);
+            }
+            else if (backlog is var (end, seenAt) && Stopwatch.GetElapsedTime(seenAt) > MaxLag)
+            {
+                backlog = null;
+                _cursor = end.AsSpan().SequenceCompareTo(_cursor) > 0 ? end : _cursor;
+            }
         }
     }
 
@@ -66,7 +76,7 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
         var page = await journal.ReadDueAsync(list, after: []).ConfigureAwait(false);
         if (page.Items.Count == 0)
             await change.WaitAsync(stop).ConfigureAwait(false);
-        var running = new DueWindow(MaxRunning);
+        var running = new DueWindow(DueWindow.DefaultPlaces);
         for (; ; page = await journal.ReadDueAsync(list, page.Items[^1].Cursor).ConfigureAwait(false))
         {
             var tried = page.Items.FindAll(entity => entity.Cursor.AsSpan().SequenceCompareTo(end) <= 0);
@@ -82,10 +92,7 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
         {
             await running.WaitForPlaceAsync().ConfigureAwait(false);
             stop.ThrowIfCancellationRequested();
-            var ended = QuietlyAsync(work(journal, entity.Id, stop));
-            running.Add(ended, QuietlyAsync(ended.WaitAsync(SlowWork, stop)));
+            running.Add(work(journal, entity.Id, stop), stop);
         }
-
-        static async Task QuietlyAsync(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

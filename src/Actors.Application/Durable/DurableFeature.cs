@@ -2,7 +2,6 @@ using Actors.Hosting;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Akka.Actor;
-using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using Akka.Hosting;
 
@@ -11,9 +10,6 @@ namespace Actors.Durable;
 /// <summary>Checks a class that derives from <see cref="Entity{TState}"/>, and wakes its entities for their messages and timers.</summary>
 internal sealed class DurableFeature(HostedClass entity) : NodeFeature
 {
-    /// <summary>The answer only paces the feed. While none comes, the feed wakes a window of entities in this time.</summary>
-    private static readonly TimeSpan WakeTimeout = TimeSpan.FromSeconds(5);
-
     // A handler may send to a class whose region starts later.
     public override IEnumerable<StartStep> Steps =>
         [StartStep.In(NodeStage.Persistence, Register), StartStep.In(NodeStage.Serving, StartFeed)];
@@ -40,11 +36,9 @@ internal sealed class DurableFeature(HostedClass entity) : NodeFeature
     private void StartFeed(ExtendedActorSystem system)
     {
         ActorRegistry.For(system).TryGet(entity.Class.Type, out var region);
-        var calls = CallTable.Of(system);
-        DueFeed.Start(EntityHost.Of(system), DueKind.Inbox, entity.Name, (_, id, stop) =>
-        {
-            var wake = new ShardingEnvelope(id, WakeEntity.Instance);
-            return new OpenCall<EntityAnswer>(calls) { Recipient = region, Request = wake, Repeats = false }.RunAsync(WakeTimeout, stop);
-        });
+        var host = EntityHost.Of(system);
+        var waker = new EntityWaker(CallTable.Of(system), region);
+        host.Wakers[entity.Name] = waker;
+        DueFeed.Start(host, DueKind.Inbox, entity.Name, (_, id, stop) => waker.WakeAsync(id, stop));
     }
 }

@@ -109,6 +109,9 @@ internal sealed class EntityHost : IExtension
     /// <summary>The names of the entities that have an effect handler.</summary>
     public HashSet<string> EffectOwners { get; } = [];
 
+    /// <summary>By the name of a class. They exist when the node serves.</summary>
+    public ConcurrentDictionary<string, EntityWaker> Wakers { get; } = [];
+
     public static EntityHost Of(ActorSystem system) => system.WithExtension<EntityHost, Id>();
 
     /// <exception cref="ConfigurationException">Another class has the same persistence ids.</exception>

@@ -102,6 +102,20 @@ internal sealed class InboxRunner
             _page.RemoveAll(item => item.Parcel.Kind is ParcelKind.Timer && item.Parcel.Text == timer.Name);
         if (commit.Erasure > 0)
             ReadAgain();        // the recovery also finishes a long erasure
+        if (commit.Messages.Count > 0)
+            WakeTargets(commit.Messages);
+    }
+
+    // A message within one group is in its inbox with the commit.
+    private void WakeTargets(List<Parcel> messages)
+    {
+        foreach (var target in messages.Where(message => message.To.Group == message.From.Group).Select(message => message.To).Distinct())
+        {
+            if (target == _entity.Address)
+                Wake();
+            else
+                _entity.Host.Wakers.GetValueOrDefault(target.Type)?.TryWake(target.Id);
+        }
     }
 
     private void Rewind()

@@ -19,6 +19,9 @@ internal static class DueList
     public static byte[] PrefixOf(DueKind kind, string type) =>
         EntitySpace.SharedKey(EntityRow.Due, [(byte)kind, .. XxHash128.Hash(Encoding.UTF8.GetBytes(type))]);
 
+    /// <summary>A cursor that precedes only the entries of later commands.</summary>
+    public static byte[] CursorAfter(long index) => Cells.BytesOf(index + 1);
+
     public static void Add(EntitySpace space, DueKind kind, EntityAddress entity)
     {
         var list = PrefixOf(kind, entity.Type);

@@ -9,7 +9,7 @@ using Akka.Event;
 namespace Actors.Calls;
 
 /// <summary>Gives the frames of other processes to the regions and the calls of this one. As an actor, it gets the detours.</summary>
-internal sealed class CallInlet(CallNode node, CallPeers peers) : MinimalActorRef
+internal sealed class CallInlet(CallNode node, CallPeers peers, IReadOnlyDictionary<string, RegionShortcut> shortcuts) : MinimalActorRef
 {
     private readonly ConcurrentDictionary<string, IActorRef> _regions = [];
 
@@ -97,7 +97,8 @@ internal sealed class CallInlet(CallNode node, CallPeers peers) : MinimalActorRe
                 if (frame.Sequence <= from.LastSequence)
                     return false;
                 from.LastSequence = frame.Sequence;
-                region.Tell(envelope, sender);
+                if (shortcuts.GetValueOrDefault(frame.Region)?.TrySend(envelope, sender, mayLeave: false) is not true)
+                    region.Tell(envelope, sender);
                 return true;
             }
         }

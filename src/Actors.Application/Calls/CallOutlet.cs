@@ -40,7 +40,8 @@ internal sealed class CallOutlet(CallNode node, CallPeers peers, IReadOnlySet<st
 
     private static IActorRef RecipientOf(object send) => (IActorRef)DirectSends.Recipient!.GetValue(send)!;
 
-    private bool TrySend(ShardingEnvelope envelope, ActorPath region, IActorRef? sender)
+    /// <summary>False when Akka.Remote must take the message.</summary>
+    public bool TrySend(ShardingEnvelope envelope, ActorPath region, IActorRef? sender)
     {
         var isOurs = region.Depth == 3 && region.Parent?.Name == _guardian && regions.Contains(region.Name);
         if (!isOurs || peers.Find(region.Address) is not { } peer)

@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using Actors.Durable;
 using Actors.Hosting;
 using Actors.Persistence;
 using Akka.Actor;
@@ -34,7 +35,9 @@ internal sealed class CallPayloads(ExtendedActorSystem system)
     {
         try
         {
-            (frame.Serializer, frame.Manifest, frame.Payload) = Serialize(system, message);
+            (frame.Serializer, frame.Manifest, frame.Payload) = message is EntityMessage own
+                ? (EntitySerializer.Id, EntitySerializer.ManifestOf(own), own.Encode())
+                : Serialize(system, message);
             return frame.MaxLength + (to?.Host.Length ?? 0) > _maxBytes ? MessageCheck.TooLarge(message, frame.Payload.Length) : null;
         }
         catch (Exception e) when (e is not OutOfMemoryException)     // the application's serializers run here
@@ -72,7 +75,9 @@ internal sealed class CallPayloads(ExtendedActorSystem system)
     {
         try
         {
-            message = Deserialize(system, frame.Serializer, frame.Manifest, frame.Payload);
+            message = frame.Serializer == EntitySerializer.Id
+                ? EntitySerializer.Decode(frame.Payload, frame.Manifest)
+                : Deserialize(system, frame.Serializer, frame.Manifest, frame.Payload);
             return null;
         }
         catch (Exception e) when (e is not OutOfMemoryException)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Actors.Flow;
 using Actors.Hosting;
 using Actors.Hosting.Connections;
@@ -14,23 +15,32 @@ namespace Actors.Calls;
 /// <param name="entities">The names of the regions.</param>
 internal sealed class DirectCallsFeature(IEnumerable<string> entities) : NodeFeature
 {
+    private CallOutlet? _outlet;
+
     /// <summary>Null before the start, and when this node can only receive direct calls.</summary>
     public CallPeers? Peers { get; private set; }
+
+    /// <summary>By the name of a region's actor.</summary>
+    public ConcurrentDictionary<string, RegionShortcut> Shortcuts { get; } = [];
 
     public UnroutedCalls Unrouted { get; } = new(UnroutedCalls.DefaultMaxBytes);
 
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Replication, Start)];
 
-    public override IEnumerable<AkkaUse> AkkaUses => [MailboxAccess.Use, DirectSends.Use, HeldMessages.Use];
+    public override IEnumerable<AkkaUse> AkkaUses => [MailboxAccess.Use, DirectSends.Use, HeldMessages.Use, ShardHomeTable.Use];
 
     public override void Configure(AkkaConfigurationBuilder akka) => NodeRole.Add(akka, CallPeers.Role);
+
+    /// <summary>For the region of an <see cref="Entity{TState}"/>, whose callers repeat an ask that meets the entity's stop.</summary>
+    public RegionShortcut? AddShortcut(IActorRef region, int shards) =>
+        Peers is not null && RegionShortcut.For(region, _outlet!, shards) is { } shortcut ? Shortcuts[region.Path.Name] = shortcut : null;
 
     private void Start(ExtendedActorSystem system)
     {
         var port = SharedPort.Of(system);
         var node = new CallNode(system, port.Transport);
         var peers = new CallPeers(node);
-        var inlet = new CallInlet(node, peers);
+        var inlet = new CallInlet(node, peers, Shortcuts);
         system.Provider.RegisterTempActor(inlet, inlet.Path);
         port.Accept = (first, connection) =>
             first.Span.StartsWith(CallConnection.Title) ? new CallListener(connection, inlet, node.Log).Greet(first, peers) : null;
@@ -41,7 +51,8 @@ internal sealed class DirectCallsFeature(IEnumerable<string> entities) : NodeFea
         if (!MailboxAccess.Use.IsComplete || !DirectSends.Use.IsComplete)
             return;
         var remoting = ((IRemoteActorRefProvider)system.Provider).Transport;
-        if (new CallOutlet(node, peers, regions).TryInstall(remoting))
+        _outlet = new CallOutlet(node, peers, regions);
+        if (_outlet.TryInstall(remoting))
             Peers = peers;
         else
             AkkaCheck.Of(system).Require(DirectSends.WithOtherRemoting(remoting));

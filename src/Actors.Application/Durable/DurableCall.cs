@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using Actors.Calls;
 using Actors.Persistence;
 using Actors.Replication;
 using Akka.Actor;
@@ -24,6 +25,8 @@ internal sealed class DurableCall<TReply>(CallTable table, MessageCheck check, s
     /// <summary>Null unless the token of this call derives from the request of a handler.</summary>
     public AskTokens? Tokens { get; init; }
 
+    public RegionShortcut? Shortcut { get; init; }
+
     // A new call has a new id.
     protected override bool IsSafeToCallAgain => MayArriveTwice || Envelope.Message is EntityRequest { Id.IsToken: true };
 
@@ -33,6 +36,11 @@ internal sealed class DurableCall<TReply>(CallTable table, MessageCheck check, s
     private bool IsInDoubt => Volatile.Read(ref _attempts) > 1;
 
     private string Target => EntityType.NameOf(ClassName, Envelope.EntityId);
+
+    protected override bool TrySendDirectly() => Shortcut?.TrySend(Envelope, this, mayLeave: true) is true;
+
+    // A reply that was read from bytes can travel.
+    protected override Exception? FailureIn(object? reply) => _isDecided && reply is TReply and not Status ? null : base.FailureIn(reply);
 
     protected override object? NextAttempt()
     {

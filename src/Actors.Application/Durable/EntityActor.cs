@@ -77,7 +77,8 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
             Sender.Tell(answer, ActorRefs.NoSender);
         else
             AnswerPlainly(message, answer);
-        Stash.Unstash();
+        if (Stash.NonEmpty)
+            Stash.Unstash();
         PlanStep();
     }
 

@@ -16,16 +16,14 @@ internal sealed class EntitySerializer(ExtendedActorSystem system) : SerializerW
     public static void AddTo(AkkaConfigurationBuilder akka) =>
         akka.WithCustomSerializer("actors-entities", [typeof(EntityMessage)], system => new EntitySerializer(system));
 
-    public override string Manifest(object o) => o switch
+    public static string ManifestOf(EntityMessage message) => message switch
     {
         EntityRequest => "r",
         EntityAnswer => "a",
         _ => "w",
     };
 
-    public override byte[] ToBinary(object obj) => ((EntityMessage)obj).Encode();
-
-    public override object FromBinary(byte[] bytes, string manifest)
+    public static EntityMessage Decode(byte[] bytes, string manifest)
     {
         try
         {
@@ -42,4 +40,10 @@ internal sealed class EntitySerializer(ExtendedActorSystem system) : SerializerW
             throw new SerializationException($"a message of an entity cannot be read: {e.Message}");
         }
     }
+
+    public override string Manifest(object o) => ManifestOf((EntityMessage)o);
+
+    public override byte[] ToBinary(object obj) => ((EntityMessage)obj).Encode();
+
+    public override object FromBinary(byte[] bytes, string manifest) => Decode(bytes, manifest);
 }

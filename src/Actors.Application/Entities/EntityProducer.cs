@@ -44,6 +44,7 @@ internal sealed class EntityProducer<TEntity>(IServiceProvider services, EntityT
         var queue = new EntityQueue(mailbox.MessageQueue, cell.Self, type, id);
         MailboxQueues.Replace(mailbox, queue);
         type.Passivator?.Add(queue);
+        type.Shortcut?.Add(id, queue);
         return queue;
     }
 }

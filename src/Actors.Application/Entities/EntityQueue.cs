@@ -1,3 +1,4 @@
+using Actors.Calls;
 using Actors.Durable;
 using Actors.Persistence;
 using Akka.Actor;
@@ -15,7 +16,9 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
     : IMessageQueue, IQueueWrapper, IPassivatable, IUnboundedDequeBasedMessageQueueSemantics
 {
     private readonly OpenAsks _asks = new();
+    private readonly IdleQueue? _shard = type.Shortcut is null ? null : IdleQueue.Of(((IInternalActorRef)self).Parent);
     private GracefulStop? _stop;
+    private volatile bool _isToldToStop;
     private long _lastUse = type.Scheduler.MonotonicClock.Ticks;
 
     /// <summary>Such as <c>Cart 'ann'</c>.</summary>
@@ -59,8 +62,20 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
         Shard.Tell(new Passivate(isExpired ? type.StopMessage : StopEntity.Request), self);
     }
 
+    /// <summary>False when the shard may have an earlier message for this entity: in its mailbox, or in the buffer of a stop.</summary>
+    public bool TryPassShard(object message, IActorRef sender)
+    {
+        if (_shard is not { IsIdle: true } || _isToldToStop)
+            return false;
+        Volatile.Write(ref _lastUse, Now.Ticks);
+        self.Tell(message, sender);
+        return true;
+    }
+
     public void Enqueue(IActorRef receiver, Envelope envelope)
     {
+        if (envelope.Message is StopEntity || envelope.Message == type.StopMessage)
+            _isToldToStop = true;
         if (ReferenceEquals(InternalCurrentActorCellKeeper.Current?.Self, Shard))
             Volatile.Write(ref _lastUse, Now.Ticks);
         NoteRouted(envelope);
@@ -102,6 +117,8 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
     // The actor has put its stashes back into the mailbox.
     public void CleanUp(IActorRef owner, IMessageQueue deadletters)
     {
+        _isToldToStop = true;
+        type.Shortcut?.Remove(id, this);
         var left = new UnboundedMessageQueue();
         inner.CleanUp(owner, left);
         List<Envelope> dropped = [];

@@ -1,3 +1,4 @@
+using Actors.Calls;
 using Akka.Actor;
 using Akka.Event;
 
@@ -20,6 +21,9 @@ internal sealed class EntityType(ExtendedActorSystem system, string className)
 
     /// <inheritdoc cref="IPassivatable.IdleTime"/>
     public TimeSpan? IdleTime { get; init; }
+
+    /// <summary>Null for ordinary actors, and without direct calls.</summary>
+    public RegionShortcut? Shortcut { get; set; }
 
     public object StopMessage { get; init; } = StopEntity.Request;
 

@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using Actors.Durable;
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.Serialization;
@@ -25,7 +26,7 @@ internal sealed class PortableReplies(ActorSystem system)
             return TranslateFailure(failure, isRemote);
 
         // A caller on this node checks the reply itself.
-        if (!isRemote)
+        if (!isRemote || reply is EntityAnswer)
             return reply;
         try
         {

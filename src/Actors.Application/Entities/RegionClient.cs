@@ -45,6 +45,8 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
     /// <summary>Null on a member.</summary>
     private GatewayRef? Gateway => region.IsCompletedSuccessfully ? region.Result as GatewayRef : null;
 
+    private RegionShortcut? Shortcut => field ??= Gateway is null ? _direct?.Shortcuts.GetValueOrDefault(Region.Path.Name) : null;
+
     private MessageCodec Codec => field ??= new MessageCodec((ExtendedActorSystem)system);
 
     public static TimeSpan TimeoutOf(ActorSystem system) =>
@@ -196,6 +198,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
             MayArriveTwice = mode.MayArriveTwice,
             IsNested = IsInEntity,
             Origin = origin,
+            Shortcut = Shortcut,
             Tokens = first.Alias is null ? null : origin!.Tokens,
         };
         first.TraceParent = call.TraceParent;       // Akka.Remote has no field for it

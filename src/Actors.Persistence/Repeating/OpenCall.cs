@@ -77,7 +77,7 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
             Fail(Refused($"{CallTable.MaxCalls} calls of this node wait for replies: send fewer at a time"));
         else if (_table.Ended.IsCancellationRequested)
             FailUnanswered("the request was not sent, because the actor system has ended");
-        else
+        else if (!TrySendDirectly())
             Recipient.Tell(Request, this);
         return _reply.Task;
     }
@@ -145,6 +145,9 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
         else if (message is not null && !_reply.Task.IsCanceled)
             Provider.DeadLetters.Tell(message, this);
     }
+
+    /// <summary>True when the first attempt has taken another way than through the <see cref="Recipient"/>.</summary>
+    protected virtual bool TrySendDirectly() => false;
 
     /// <summary>The message of a repetition; null for none.</summary>
     protected virtual object? NextAttempt() => Request;

@@ -223,6 +223,15 @@ internal static class AkkaInternals
             new AkkaUse(Speed, Loss).Lacking($"{other.GetType().Name}._endpointManager");
     }
 
+    /// <summary>Reads where a region has its shards, so that an ask can pass its idle mailbox.</summary>
+    public static class ShardHomeTable
+    {
+        public static readonly AkkaUse Use = new(Speed, "each ask of an entity takes the mailboxes of its region and its shard");
+        public static readonly PropertyInfo? Actor = Use.Property<ActorBase>(typeof(ActorCell), "Actor");
+        public static readonly FieldInfo? Homes =
+            Use.Field<IImmutableDictionary<string, IActorRef>>(Use.Class(Sharding, "ShardRegion"), "_regionByShard");
+    }
+
     /// <summary>Finds the messages that a shard or a region still holds at its stop.</summary>
     public static class HeldMessages
     {

@@ -22,7 +22,8 @@ internal static class ClientCommand
         var group = new Option<string>("--group")
         { Description = "The replicated group", DefaultValueFactory = _ => defaultGroup, HelpName = "NAME" };
         var keyspace = new Option<string?>("--keyspace") { Description = "The keyspace, instead of a group", HelpName = "NAME" };
-        var at = AtOption($"Base URLs of nodes, with the prefix of an application, separated by commas; the first one that answers is used [default: {AtVariable}, or {DefaultNode} and the other nodes of its 'actors up']");
+        var at = AtOption("Base URLs of nodes, with the prefix of an application, separated by commas; the first one that answers is used "
+            + $"[default: {AtVariable}, or {DefaultNode} and the other nodes of its 'actors up']");
         var timeout = NumberOption.Create("--timeout", "How long to wait for the answer of a node, in seconds", otherwise: timeoutSeconds, min: 0.001, max: 86_400.0, helpName: "SECONDS");
         var certs = CertsOption();
         var token = new Option<string?>("--token") { Description = $"The token that the nodes require [default: {ClientIdentity.TokenVariable}, or the one in --certs]", HelpName = "TOKEN" };

@@ -84,7 +84,8 @@ internal sealed class ChartSecrets(KubernetesApi api, RollOutOptions options, Ac
     private async Task<JsonNode> CreateAuthorityAsync()
     {
         if (await FindAsync("tls") is not null)
-            throw new CommandException(ExitCode.Usage, $"{Name}-tls is from your own authority: create the secret {Name}-front-end-tls too");
+            throw new CommandException(
+                ExitCode.Usage, $"{Name}-tls is from your own authority: create the secret {Name}-front-end-tls too");
         var authority = DevelopmentCertificates.NewAuthority($"{Name} authority");
         return await CreateAsync("authority", FilesOf(authority, authority.Certificate));
     }

@@ -31,7 +31,8 @@ internal sealed class ClusterRecord(KubernetesApi api, string name, JsonNode map
     public static async Task<ClusterRecord> ReadAsync(KubernetesApi api, string release)
     {
         var name = $"{release}-cluster";
-        var map = await api.FindAsync(api.Core($"configmaps/{name}")) ?? await api.CreateAsync("configmaps", new { metadata = new { name } });
+        var map = await api.FindAsync(api.Core($"configmaps/{name}"))
+            ?? await api.CreateAsync("configmaps", new { metadata = new { name } });
         return new ClusterRecord(api, name, map);
     }
 

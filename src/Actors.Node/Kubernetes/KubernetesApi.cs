@@ -24,7 +24,8 @@ internal sealed class KubernetesApi(HttpClient http, string account) : IDisposab
             throw new CommandException(ExitCode.Usage, "this command runs only in a pod of the Helm chart: use 'helm upgrade'");
         var trust = CertificateTrust.Offline();
         trust.CustomTrustStore.ImportFromPemFile(Path.Combine(AccountFolder, "ca.crt"));
-        var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, SslOptions = { CertificateChainPolicy = trust } };
+        var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
+        handler.SslOptions.CertificateChainPolicy = trust;
         var http = new HttpClient(handler) { BaseAddress = new Uri($"https://{new NodeAddress(host, port)}"), Timeout = Limit };
         return new KubernetesApi(http, AccountFolder);
     }
@@ -46,7 +47,7 @@ internal sealed class KubernetesApi(HttpClient http, string account) : IDisposab
     public async Task<JsonNode> CreateAsync(string resource, object body) =>
         (await SendAsync(HttpMethod.Post, Core(resource), JsonContent.Create(body), mayBeMissing: false))!;
 
-    /// <summary>Merges <paramref name="changes"/> into the object. With a <c>resourceVersion</c>, it fails after any other change.</summary>
+    /// <summary>Merges <paramref name="changes"/> into the object. With a <c>resourceVersion</c>, it fails after another change.</summary>
     public async Task<JsonNode> PatchAsync(string path, object changes)
     {
         var content = JsonContent.Create(changes, new MediaTypeHeaderValue("application/merge-patch+json"));

@@ -23,7 +23,7 @@ internal static class KubernetesCommand
     private static Command RollOutCommand(Terminal terminal)
     {
         var name = new Argument<string>("NAME") { Description = "The StatefulSet" };
-        var job = new Option<string>("--job") { Description = "This job, which the StatefulSet must name", Required = true, HelpName = "NAME" };
+        var job = new Option<string>("--job") { Description = "This job, as the StatefulSet names it", Required = true, HelpName = "NAME" };
         var nodes = NumberOption.Create("--nodes", "The number of nodes", otherwise: 3, min: 3, max: 256, helpName: "N");
         var shrinkFrom = new Option<int?>("--shrink-from") { Description = "Lets a cluster of this size shrink", HelpName = "N" };
         var certManager = new Option<bool>("--cert-manager") { Description = "Waits for the certificates instead of creating them" };

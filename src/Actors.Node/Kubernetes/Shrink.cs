@@ -57,5 +57,6 @@ internal sealed class Shrink(KubernetesApi api, NodeClient cluster, ClusterRecor
         return $"decommissions {string.Join(", ", leaving)}{(progress.Waiting is [var first, ..] ? $": {first}" : "")}";
     }
 
-    private bool IsLeaving(ListedNode node) => Pod.OrdinalOf(node.Name) is var ordinal && ordinal >= size && node.Name == $"{name}-{ordinal}";
+    private bool IsLeaving(ListedNode node) =>
+        Pod.OrdinalOf(node.Name) is var ordinal && ordinal >= size && node.Name == $"{name}-{ordinal}";
 }

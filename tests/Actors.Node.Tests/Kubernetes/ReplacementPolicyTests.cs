@@ -28,7 +28,8 @@ public sealed class ReplacementPolicyTests
     [InlineData("old stopped, old stopped, new unready", "shop-0, shop-1")]
     [InlineData("old unready, old unready, new unready", "shop-1")]
     [InlineData("new early stopped restarted, old stopped, old stopped", "shop-1, shop-2")]
-    public void A_rollback_does_not_wait_for_a_pod_that_needs_the_others(string pods, string expected) => Assert.Equal(expected, Decide(pods));
+    public void A_rollback_does_not_wait_for_a_pod_that_needs_the_others(string pods, string expected) =>
+        Assert.Equal(expected, Decide(pods));
 
     [Fact]
     public void An_old_pod_that_restarts_does_not_get_a_release_that_crashes() =>

@@ -94,7 +94,8 @@ public sealed class RenamedAkkaTests(ITestOutputHelper output) : IDisposable
     public async Task An_application_that_does_not_catch_this_refusal_ends_with_one_line_and_exit_code_1()
     {
         Needs.Unix("for symbolic links");
-        var program = Without("ShardRegion._coordinator").CopyProgramTo(Directory.CreateDirectory(Path.Combine(_folder, "program")).FullName);
+        var folder = Directory.CreateDirectory(Path.Combine(_folder, "program")).FullName;
+        var program = Without("ShardRegion._coordinator").CopyProgramTo(folder);
 
         var (exitCode, _, error) = await CarelessProgram.EndOfAsync(program, _folder, DiaryApp.NodeSettings(0, Ports.Free(1), _folder));
 

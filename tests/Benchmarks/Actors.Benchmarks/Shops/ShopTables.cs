@@ -9,7 +9,8 @@ internal static class ShopTables
     {
         if (rounds is [{ Start: not null }, ..])
             PrintStart(rounds.ToLookup(round => round.System, round => round.Start!));
-        foreach (var rates in rounds.SelectMany(round => round.Rates, (round, rate) => (round.System, rate)).GroupBy(each => each.rate.Name))
+        var measured = rounds.SelectMany(round => round.Rates, (round, rate) => (round.System, rate));
+        foreach (var rates in measured.GroupBy(each => each.rate.Name))
             PrintRates(rates.Key, rates.ToLookup(each => each.System, each => each.rate));
         if (rounds.Any(round => round.Relay is not null))
             PrintRelays(rounds.Where(round => round.Relay is not null).ToLookup(round => round.System, round => round.Relay!));

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Actors.Hosting;
 using Actors.Persistence.Failover;
+using Actors.Persistence.Members;
 using Actors.TestKit;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
@@ -63,7 +64,8 @@ public sealed class FastFailoverTests
         var config = builder.AddHocon("akka.cluster.downing-provider-class = \"\"", HoconAddMode.Prepend).WithFastFailover().Configuration;
 
         Assert.True(string.IsNullOrEmpty(config.Value.GetString(RosterDowning.ResolverKey)));
-        Assert.Equal(["web", AkkaMembers.Role, ReconnectStrategy.Role], config.Value.GetStringList("akka.cluster.roles"));
+        Assert.Equal(
+            ["web", AkkaMembers.Role, ErasureRoles.Known, ReconnectStrategy.Role], config.Value.GetStringList("akka.cluster.roles"));
     }
 
     [Fact]

@@ -166,8 +166,9 @@ public sealed class RestTests : IDisposable
             var before = Commits();
             for (var step = 0; step < time.TotalMilliseconds; step++)
             {
-                _ = journal.WriteAsync($"cart-{written++}", 1, [(new byte[1], [])]);
-                _ = journal.WriteAsync($"cart-{written++}", 1, [(new byte[1], [])]);
+                var timestamp = BitConverter.GetBytes(journal.Time.GetUtcNow().UtcTicks);
+                _ = journal.WriteAsync($"cart-{written++}", 1, [(timestamp, [])]);
+                _ = journal.WriteAsync($"cart-{written++}", 1, [(timestamp, [])]);
                 _simulation.RunFor(TimeSpan.FromMilliseconds(1));
             }
 

@@ -15,6 +15,27 @@
 {{- if and .Values.restore.time (not (include "actors.restoreFrom" .)) }}{{ fail "restore.time needs restore.s3 or restore.claim" }}{{ end }}
 {{- end }}
 
+{{/* Refuses values that a cluster cannot change. 'helm template' sees no cluster, so it checks nothing. */}}
+{{- define "actors.checkUnchanged" -}}
+{{- $record := lookup "v1" "ConfigMap" .Release.Namespace (print .Release.Name "-cluster") }}
+{{- $cluster := dig "data" "cluster" "" $record }}
+{{- if and $cluster (ne $cluster (include "actors.cluster" .)) }}
+{{- fail (print "cluster cannot change, because the volumes have its name: set cluster=" $cluster) }}
+{{- end }}
+{{- $disk := dig "metadata" "annotations" "actors/disk" "" (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) }}
+{{- if and $disk (ne $disk (include "actors.disk" .)) }}
+{{- fail (print "disk cannot change in a StatefulSet: set " $disk ", and edit the claims to enlarge the disks") }}
+{{- end }}
+{{- end }}
+
+{{- define "actors.cluster" -}}
+{{ .Values.cluster | default .Release.Name }}
+{{- end }}
+
+{{- define "actors.disk" -}}
+disk.size={{ .Values.disk.size }},disk.storageClass={{ .Values.disk.storageClass }}
+{{- end }}
+
 {{- define "actors.backupClaim" -}}
 {{ if .Values.backup.volume.size }}{{ .Release.Name }}-backups{{ else }}{{ .Values.backup.volume.claim }}{{ end }}
 {{- end }}

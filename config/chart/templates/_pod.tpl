@@ -5,7 +5,9 @@
 metadata:
   labels: { app: {{ $name }} }
   annotations:
-    actors/settings: {{ include "actors.settings" . | sha256sum | quote }}
+    # Each pod has its own settings. With a ConfigMap, an old pod that restarts would read those of a bad release.
+    actors/settings: |
+      {{- include "actors.settings" . | nindent 6 }}
     kubectl.kubernetes.io/default-container: node
     {{- range $key, $value := .Values.podAnnotations }}
     {{ quote $key }}: {{ quote $value }}
@@ -98,7 +100,8 @@ spec:
         - { name: restore, mountPath: /mnt/restore, readOnly: true }
         {{- end }}
   volumes:
-    - { name: config, configMap: { name: {{ $name }} } }
+    - name: config
+      downwardAPI: { items: [{ path: node.conf, fieldRef: { fieldPath: "metadata.annotations['actors/settings']" } }] }
     - name: certs
       projected:
         sources:

@@ -5,7 +5,7 @@
 include required(file("/mnt/zone/zone.conf"))
 {{ end -}}
 actors {
-  cluster = {{ .Values.cluster | default $name | quote }}
+  cluster = {{ include "actors.cluster" . | quote }}
   cluster-id = ${?CLUSTER_ID}
   node = ${POD_NAME}
   address = "["${POD_IP}"]:4051"    # for IPv4 and IPv6

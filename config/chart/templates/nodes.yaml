@@ -1,12 +1,6 @@
 {{- include "actors.check" . }}
+{{- include "actors.checkUnchanged" . }}
 {{- $name := .Release.Name -}}
-apiVersion: v1
-kind: ConfigMap
-metadata: { name: {{ $name }} }
-data:
-  node.conf: |
-    {{- include "actors.settings" . | nindent 4 }}
----
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -46,7 +40,10 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
-  annotations: { actors/roll-out: {{ include "actors.job" . }} }
+  annotations:
+    actors/roll-out: {{ include "actors.job" . }}
+    actors/cluster: {{ include "actors.cluster" . | quote }}
+    actors/disk: {{ include "actors.disk" . | quote }}
 spec:
   # A StatefulSet knows no quorums. So the job replaces its pods, and sets 'replicas'. Never write that field here.
   updateStrategy: { type: OnDelete }

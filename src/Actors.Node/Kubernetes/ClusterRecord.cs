@@ -8,6 +8,7 @@ namespace Actors.Node.Kubernetes;
 internal sealed class ClusterRecord(KubernetesApi api, string name, JsonNode map)
 {
     private const string IdKey = "id";
+    private const string ClusterKey = "cluster";
     private const string ChosenKey = "chosen-pod";
     private const string ShrinkKey = "shrinks-to";
     private const string DrainedKey = "drained";
@@ -36,7 +37,9 @@ internal sealed class ClusterRecord(KubernetesApi api, string name, JsonNode map
         return new ClusterRecord(api, name, map);
     }
 
-    public Task SetIdAsync(string id) => SetAsync(new() { [IdKey] = id });
+    /// <param name="id">The id of the cluster.</param>
+    /// <param name="cluster">The value <c>cluster</c> of the chart, which refuses another one from now on.</param>
+    public Task SetIdAsync(string id, string? cluster) => SetAsync(new() { [IdKey] = id, [ClusterKey] = cluster });
 
     public Task ChooseAsync(Pod pod) => SetAsync(new() { [ChosenKey] = pod.Uid });
 

@@ -8,6 +8,7 @@ namespace Actors.Node.Kubernetes;
 internal sealed class RollOut(KubernetesApi api, PodNodes nodes, RollOutOptions options, Action<string> say)
 {
     private const string JobAnnotation = "actors/roll-out";
+    private const string ClusterAnnotation = "actors/cluster";
 
     private string Name => options.Name;
 
@@ -16,7 +17,8 @@ internal sealed class RollOut(KubernetesApi api, PodNodes nodes, RollOutOptions 
     {
         var record = await ClusterRecord.ReadAsync(api, Name);       // first, so that it covers all that this round sees
         var set = await api.GetAsync(api.StatefulSet(Name));
-        if ((string?)set["metadata"]!["annotations"]?[JobAnnotation] != options.Job)
+        var annotations = set["metadata"]!["annotations"];
+        if ((string?)annotations?[JobAnnotation] != options.Job)
             return $"waits, because the StatefulSet {Name} names another job";
         if ((long?)set["status"]?["observedGeneration"] != (long?)set["metadata"]!["generation"])
             return $"waits until Kubernetes has read the StatefulSet {Name}";
@@ -37,7 +39,7 @@ internal sealed class RollOut(KubernetesApi api, PodNodes nodes, RollOutOptions 
         var pods = await PodsAsync((string)set["status"]!["updateRevision"]!);
         var server = pods.FirstOrDefault(pod => pod.Serves && pod.Ordinal < staying);
         if (record.Id.Length == 0 && server is not null)
-            await RecordIdAsync(record, server);
+            await RecordIdAsync(record, server, (string?)annotations?[ClusterAnnotation]);
         if (await ReplaceAsync(ReplacementPolicy.Decide(pods, staying, record.ChosenPod), record) is { } step)
             return step;
         if (shrinksTo is not null)
@@ -59,11 +61,11 @@ internal sealed class RollOut(KubernetesApi api, PodNodes nodes, RollOutOptions 
     private async Task<Pod[]> PodsAsync(string revision) =>
         await Task.WhenAll((await ListAsync("pods", Name)).Select(pod => nodes.AskAsync(Pod.Of(pod, revision))));
 
-    private async Task RecordIdAsync(ClusterRecord record, Pod server)
+    private async Task RecordIdAsync(ClusterRecord record, Pod server, string? clusterName)
     {
         using var cluster = nodes.ClientOf(server);
         var id = (await cluster.RequireAsync(HttpMethod.Get, "/v1/nodes")).As<NodesDocument>().ClusterId;
-        await record.SetIdAsync(id);
+        await record.SetIdAsync(id, clusterName);
         say($"has recorded the cluster's id {id} in the ConfigMap {record.Name}");
     }
 

@@ -85,6 +85,13 @@ class Release:
         self.begin_upgrade(**values)
         return self.job_says(DONE)
 
+    def refusal_of(self, value):
+        try:
+            self.helm("upgrade", "--set", value)
+        except AssertionError as refusal:
+            return str(refusal)
+        raise AssertionError(f"the chart has accepted {value}")
+
     def job_log(self):
         job = self.get("statefulset", self.name)["metadata"]["annotations"]["actors/roll-out"]
         return self.kubectl("logs", f"job/{job}", "--pod-running-timeout=1s", check=False)

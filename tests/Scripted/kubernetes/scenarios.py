@@ -88,6 +88,10 @@ def upgrade():
     load.require_all_in(shop.address("-front-end"))
     assert shop.images() == [NEXT] * 3 and shop.identity() == identity
 
+    assert "set cluster=shop" in shop.refusal_of("cluster=other")
+    assert "set disk.size=20Gi," in shop.refusal_of("disk.size=30Gi")
+    assert len(shop.get("jobs")["items"]) == 1
+
 
 def outage():
     shop = Release("outage").install()
@@ -285,6 +289,7 @@ def rendered():
     until("four pods", lambda: len(store.ready()) == 4)
     apply(settings="memmory = 200 MiB")
     store.job_says("waits for store-3 to serve: it does not run")
+    assert "memmory" not in store.pods()["store-0"]["metadata"]["annotations"]["actors/settings"], "a restart would end an old pod"
     apply(settings="")
     print(store.job_says(DONE), end="")
     assert len(store.ready()) == 4 and store.identity() == identity

@@ -56,7 +56,7 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
 
         Assert.Contains($"the last good backup, {id}, is ", await RunAsync("status"));
         var metrics = await (await _node!.SendAsync("GET /metrics")).Content.ReadAsStringAsync();
-        Assert.Matches(@"(?m)^actors_backup_age_seconds\{.*\} \d", metrics);
+        Assert.Matches(@"(?m)^actors_backup_age_seconds\{.*node=.b1.\} \d", metrics);
         Assert.Equal(id, (await JsonAsync("GET /v1/backups/status")).GetProperty("lastGoodId").GetString());
         Assert.Equal(await RunAsync($"backups list {Root}/own --json"), await RunAsync("backups list --json"));
         Assert.Contains($"{id}  good", await RunAsync("backups check"));
@@ -221,6 +221,7 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
     {
         _node = new WebNode
         {
+            Name = "b1",
             Replication = options =>
             {
                 options.Cluster = "staging";        // a backup has this name, and not that of the actor system

@@ -34,6 +34,7 @@ internal sealed class WebNode : IAsyncDisposable, ILoggerProvider, ILogger
 
     public string Url => $"http://127.0.0.1:{Port}";
 
+    /// <summary>A letter and a digit. The metrics show all nodes of the process, and those with one name overwrite each other.</summary>
     public string Name { get; init; } = "n1";
 
     /// <summary>The ports of all nodes for Akka.Remote.</summary>
@@ -139,7 +140,7 @@ internal sealed class WebNode : IAsyncDisposable, ILoggerProvider, ILogger
             {
                 (options.Cluster, options.Node, options.DataDirectory) = ("shop", Name, FileOf("data"));
                 foreach (var (index, port) in Cluster.Index())
-                    options.Nodes[$"n{index + 1}"] = $"127.0.0.1:{port}";
+                    options.Nodes[$"{Name[0]}{index + 1}"] = $"127.0.0.1:{port}";
                 options.AddGroup("default", () => new KeyValueMachine());
                 options.AddGroup("stock", () => new Inventory());
                 Replication?.Invoke(options);

@@ -5,18 +5,16 @@ using Akka.Actor;
 namespace Actors;
 
 /// <summary>The <c>Sender</c> that an entity sees for an ask. It knows whether the ask has its reply, and lets each reply travel.</summary>
-/// <param name="arrival">When the request has left the mailbox, by the scheduler's clock.</param>
-internal sealed class AskSender(IActorRef asker, object request, EntityQueue owner, TimeSpan arrival) : ForwardingRef(asker), ITracedSender
+internal sealed class AskSender(IActorRef asker, object request, EntityQueue owner, OpenAsks.Ask open) : ForwardingRef(asker), ITracedSender
 {
     private volatile object? _openRequest = request;
-    private volatile bool _isHandedOn;
 
     /// <summary>Akka reads the path to send a reference to another node. A reply from there does not pass this object.</summary>
     public override ActorPath Path
     {
         get
         {
-            _isHandedOn = true;
+            open.End();
             return base.Path;
         }
     }
@@ -28,15 +26,11 @@ internal sealed class AskSender(IActorRef asker, object request, EntityQueue own
 
     public EntityQueue Owner => owner;
 
-    public TimeSpan Arrival => arrival;
-
     /// <summary>False when the request was still in the mailbox at the actor's stop.</summary>
     public required bool HasReachedActor { get; init; }
 
     /// <summary>Null after the first reply.</summary>
     public object? OpenRequest => _openRequest;
-
-    public bool WaitsForEntity => _openRequest is not null && !_isHandedOn;
 
     /// <summary>The sender of an ask is a temporary actor, on any node and in any release.</summary>
     public static bool IsAsk([NotNullWhen(true)] IActorRef? sender) =>
@@ -45,7 +39,7 @@ internal sealed class AskSender(IActorRef asker, object request, EntityQueue own
     /// <summary>The sender of the ask itself, for a request that the entity forwards to another node.</summary>
     public IActorRef HandOn()
     {
-        _isHandedOn = true;
+        open.End();
         return Target is AskSender earlier ? earlier.HandOn() : Target;
     }
 
@@ -54,6 +48,7 @@ internal sealed class AskSender(IActorRef asker, object request, EntityQueue own
     {
         if (Interlocked.Exchange(ref _openRequest, null) is not { } unanswered)
             return;
+        open.End();
         var reply = HasReachedActor ? failure.ReplyFor(owner.Entity, unanswered) : failure.RefusalFor(owner.Entity, unanswered, Target);
         Target.Tell(reply, ActorRefs.NoSender);
     }
@@ -61,6 +56,7 @@ internal sealed class AskSender(IActorRef asker, object request, EntityQueue own
     protected override void TellInternal(object message, IActorRef sender)
     {
         _openRequest = null;
+        open.End();
         Target.Tell(message is CallRefusal ? message : owner.Replies.Translate(message, isRemote: !Target.IsLocal), sender);
     }
 }

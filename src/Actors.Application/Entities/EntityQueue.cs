@@ -149,8 +149,7 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
         if (isKnown || !AskSender.IsAsk(envelope.Sender) || envelope.Message is IAutoReceivedMessage)
             return envelope;
         NoteRouted(envelope);       // the first messages come before this queue
-        var ask = new AskSender(envelope.Sender, envelope.Message, this, Now) { HasReachedActor = reachesActor };
-        _asks.Add(ask);
+        var ask = new AskSender(envelope.Sender, envelope.Message, this, _asks.Add(Now)) { HasReachedActor = reachesActor };
         return new Envelope(envelope.Message, ask);
     }
 

@@ -2,7 +2,7 @@ using System.Data.Common;
 using System.Reflection;
 using Actors.Broadcast;
 using Actors.Delivery;
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
 using Actors.Persistence;

@@ -1,7 +1,6 @@
 using Actors.Calls;
 using Actors.Contracts;
-using Actors.Durable;
-using Actors.Gateways;
+using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.Inspection;
@@ -9,6 +8,7 @@ using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
 using Actors.Persistence.Members;
+using Actors.ThinClients;
 using Actors.Wire;
 using Akka.Cluster.Hosting;
 using Akka.Configuration;

@@ -1,5 +1,5 @@
 using System.Runtime.Serialization;
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Persistence;
 using Akka.Actor;

@@ -1,4 +1,4 @@
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Akka.Actor;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Globalization;
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using static Actors.Wire.AkkaInternals;

@@ -1,7 +1,7 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using Actors.Calls;
-using Actors.Durable;
+using Actors.EntityRuntime;
 
 namespace Actors.Flow;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Actors.Clustering;
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Hosting.Journals;
 using Actors.Hosting.Monitoring;

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using Actors.Broadcast;
 using Actors.Calls;
-using Actors.Gateways;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.ThinClients;
 using Akka.Actor;
 
 namespace Actors;

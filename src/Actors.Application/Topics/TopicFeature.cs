@@ -1,11 +1,11 @@
 using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using Actors.Broadcast;
-using Actors.Gateways;
 using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.ThinClients;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Actors.Calls;
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Tests.Application.Durable;

@@ -1,5 +1,5 @@
 using System.Text;
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.Operations;

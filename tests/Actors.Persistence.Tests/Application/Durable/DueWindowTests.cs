@@ -1,4 +1,4 @@
-using Actors.Durable;
+using Actors.EntityRuntime;
 
 namespace Actors.Persistence.Tests.Application.Durable;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Members;

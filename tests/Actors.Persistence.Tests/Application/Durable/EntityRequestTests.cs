@@ -1,4 +1,4 @@
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -51,6 +51,20 @@ public sealed class EntityRequestTests : NotebookTest
 
         Assert.Equal(["a", "b", "c", "d"], await next);
         Assert.Equal(["a", "b"], await slow);
+    }
+
+    [Fact]
+    public async Task An_idle_entity_does_not_keep_the_reply_of_its_last_ask()
+    {
+        await StartAsync();
+
+        var reply = await Task.Run(async () => new WeakReference(await Book().Ask(new Script("record a"))));
+
+        await Eventually.TrueAsync("the reply is collected", () =>
+        {
+            GC.Collect();
+            return !reply.IsAlive;
+        });
     }
 
     [Fact]

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Actors.Clustering;
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Persistence.EntityStore;
 using Actors.Replication.Operations;
 using Actors.Wire;

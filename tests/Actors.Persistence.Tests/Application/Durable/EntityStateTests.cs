@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Persistence.EntityStore;
 using Actors.Replication.Operations;
 

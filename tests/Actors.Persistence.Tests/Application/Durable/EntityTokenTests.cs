@@ -1,5 +1,5 @@
 using System.Text;
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Hosting.NamedTypes;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;

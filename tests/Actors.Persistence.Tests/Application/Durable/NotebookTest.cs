@@ -1,5 +1,5 @@
 using Actors.Clustering;
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
-using Actors.Durable;
+using Actors.EntityRuntime;
 
 namespace Actors.Persistence.Tests.Application.Durable;
 

@@ -1,4 +1,4 @@
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Flow;
 using Akka.Actor;
 

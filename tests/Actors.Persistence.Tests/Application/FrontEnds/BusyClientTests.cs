@@ -1,11 +1,11 @@
 using System.IO.Pipelines;
 using Actors.Calls;
 using Actors.Flow;
-using Actors.Gateways;
 using Actors.Hosting;
 using Actors.Hosting.Clients;
 using Actors.Hosting.Connections;
 using Actors.Persistence.Tests.Application.Durable;
+using Actors.ThinClients;
 using Akka.Actor;
 using Akka.Hosting;
 

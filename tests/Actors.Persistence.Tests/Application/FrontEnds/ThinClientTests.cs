@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Actors.Calls;
-using Actors.Gateways;
 using Actors.Persistence.Tests.Application.Contracts;
 using Actors.Persistence.Tests.Application.Durable;
 using Actors.Replication.Operations;
+using Actors.ThinClients;
 using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

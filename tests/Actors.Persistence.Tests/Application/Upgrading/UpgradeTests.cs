@@ -1,4 +1,4 @@
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Persistence.Projections;
 using Actors.Persistence.Tests.Application.Durable;
 using Actors.Replication;

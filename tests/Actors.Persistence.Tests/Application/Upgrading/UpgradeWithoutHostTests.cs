@@ -1,4 +1,4 @@
-using Actors.Durable;
+using Actors.EntityRuntime;
 using Actors.Hosting.NamedTypes;
 using Actors.Persistence.Tests.Application.Durable;
 using Actors.Typed;

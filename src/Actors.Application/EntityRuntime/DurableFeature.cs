@@ -1,0 +1,44 @@
+using Actors.Hosting;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Hosting;
+
+namespace Actors.EntityRuntime;
+
+/// <summary>Checks a class that derives from <see cref="Entity{TState}"/>, and wakes its entities for their messages and timers.</summary>
+internal sealed class DurableFeature(HostedClass entity) : NodeFeature
+{
+    // A handler may send to a class whose region starts later.
+    public override IEnumerable<StartStep> Steps =>
+        [StartStep.In(NodeStage.Persistence, Register), StartStep.In(NodeStage.Serving, StartFeed)];
+
+    public override void RequireServices(IServiceProvider services, Config hocon) => entity.Class.RequireValid();
+
+    public override void Configure(AkkaConfigurationBuilder akka) => NodeRole.Add(akka, DueFeed.RoleOf(DueKind.Inbox, entity.Name));
+
+    private void Register(ExtendedActorSystem system)
+    {
+        var plugin = system.Settings.Config.GetString(EntityHost.JournalSetting);
+        if (!new PluginSettings(system.Settings.Config).Ids.Contains(plugin))
+        {
+            throw new ConfigurationException($"the entity '{entity.Name}' needs receipts, messages and timers, which {plugin} lacks: "
+                + $"set {EntityHost.JournalSetting} = {JournalPlugins.Replicated.Journal}");
+        }
+
+        Type?[] types = [entity.Class.State.Type, entity.Class.EffectType, .. entity.Class.Messages];
+        if (types.OfType<Type>().Where(new MessageCheck(system).IsUnnamed).ToList() is [_, ..] unnamed)
+            throw new ConfigurationException($"the entity '{entity.Name}': {string.Join("; ", unnamed.Select(StoredOnlyJson.Unnamed))}");
+        EntityHost.Of(system).Add(entity);
+    }
+
+    private void StartFeed(ExtendedActorSystem system)
+    {
+        ActorRegistry.For(system).TryGet(entity.Class.Type, out var region);
+        var host = EntityHost.Of(system);
+        var waker = new EntityWaker(CallTable.Of(system), region);
+        host.Wakers[entity.Name] = waker;
+        DueFeed.Start(host, DueKind.Inbox, entity.Name, (_, id, stop) => waker.WakeAsync(id, stop));
+    }
+}

@@ -1,0 +1,154 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Actors.Hosting.NamedTypes;
+using Actors.Typed;
+using Actors.Typed.RoundTrips;
+using Akka.Configuration;
+
+namespace Actors.EntityRuntime;
+
+internal delegate ValueTask<object?> EntityHandler(DurableEntity entity, object message);
+
+/// <summary>What reflection tells of a class that derives from <see cref="Entity{TState}"/>.</summary>
+internal sealed class EntityClass
+{
+    private static readonly ConcurrentDictionary<Type, EntityClass> All = [];
+
+    private static readonly Dictionary<Type, string> Callers = new()
+    {
+        [typeof(IHandles<,>)] = nameof(AnswerAsync),
+        [typeof(IHandles<>)] = nameof(HandleAsync),
+        [typeof(IHandlesAsync<,>)] = nameof(AwaitAnswerAsync),
+        [typeof(IHandlesAsync<>)] = nameof(AwaitHandlerAsync),
+    };
+
+    private readonly Type[] _contracts;
+    private readonly ConcurrentDictionary<Type, EntityHandler?> _handlers = new() { [typeof(ReturnedMessage)] = ReturnAsync };
+
+    private EntityClass(Type type)
+    {
+        Type = type;
+        IdType = IdTypes.Of(type);
+        State = new StateType(LastArgumentOf(typeof(Entity<>))!);
+        _contracts = Array.FindAll(type.GetInterfaces(), contract => Callers.ContainsKey(DefinitionOf(contract)));
+        Messages = Array.ConvertAll(_contracts, MessageOf);
+    }
+
+    public Type Type { get; }
+
+    public Type? IdType { get; }
+
+    public StateType State { get; }
+
+    public DataFields Fields => field ??= new DataFields(Type, State.Type);
+
+    /// <summary>Null for a class that emits none.</summary>
+    public Type? EffectType => LastArgumentOf(typeof(Entity<,>));
+
+    public string? PersistenceIdFormat => Type.GetCustomAttribute<PersistenceIdAttribute>()?.Format;
+
+    public Type[] Messages { get; }
+
+    public static EntityClass Of(Type type) => All.GetOrAdd(type, static type => new EntityClass(type));
+
+    /// <summary>Null for an ordinary actor.</summary>
+    public static EntityClass? Find(Type type) => type.IsSubclassOf(typeof(DurableEntity)) ? Of(type) : null;
+
+    /// <exception cref="InvalidOperationException">The class has no such handler.</exception>
+    public EntityHandler HandlerOf(object message)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        return _handlers.GetOrAdd(message.GetType(), static (type, self) => self.FindHandler(type), this)
+            ?? throw new InvalidOperationException(
+                $"{Type.Name} has no handler for {message.GetType().Name}: implement IHandles for it, or add an Upgrade");
+    }
+
+    /// <summary>The message as its handler gets it. The handler of an old type itself wins over the upgrade.</summary>
+    /// <exception cref="InvalidOperationException">The class has no such handler, or an upgrade has failed.</exception>
+    public object Accept(object message, Upgrades upgrades)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        var upgraded = upgrades.ToReadable(message, Messages);
+        _ = HandlerOf(upgraded);
+        return upgraded;
+    }
+
+    /// <summary>For a sender. It sends the message as it is, because the node of an earlier release may get it.</summary>
+    /// <inheritdoc cref="Accept" path="/exception"/>
+    public void RequireHandlerFor(object message, Upgrades upgrades) => Accept(message, upgrades);
+
+    /// <exception cref="ConfigurationException">One line with all mistakes of the class.</exception>
+    public void RequireValid()
+    {
+        if (Flaws().ToList() is [_, ..] flaws)
+            throw new ConfigurationException($"{Type.Name}: {string.Join("; ", flaws)}");
+    }
+
+    private static Type DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : type;
+
+    private static Type MessageOf(Type contract) => contract.GenericTypeArguments[0];
+
+    private static ValueTask<object?> AnswerAsync<TRequest, TReply>(DurableEntity entity, object request)
+        where TRequest : IRequest<TReply> => new(((IHandles<TRequest, TReply>)entity).Handle((TRequest)request));
+
+    private static async ValueTask<object?> AwaitAnswerAsync<TRequest, TReply>(DurableEntity entity, object request)
+        where TRequest : IRequest<TReply> =>
+        await ((IHandlesAsync<TRequest, TReply>)entity).HandleAsync((TRequest)request).ConfigureAwait(false);
+
+    private static ValueTask<object?> HandleAsync<TMessage>(DurableEntity entity, object message)
+    {
+        ((IHandles<TMessage>)entity).Handle((TMessage)message);
+        return default;
+    }
+
+    private static async ValueTask<object?> AwaitHandlerAsync<TMessage>(DurableEntity entity, object message)
+    {
+        await ((IHandlesAsync<TMessage>)entity).HandleAsync((TMessage)message).ConfigureAwait(false);
+        return null;
+    }
+
+    private static ValueTask<object?> ReturnAsync(DurableEntity entity, object message)
+    {
+        entity.Return((ReturnedMessage)message);
+        return default;
+    }
+
+    private Type? LastArgumentOf(Type baseClass) =>
+        StateFields.WithBases(Type).FirstOrDefault(each => DefinitionOf(each) == baseClass)?.GenericTypeArguments[^1];
+
+    // The handler of the nearest base type wins.
+    private EntityHandler? FindHandler(Type message)
+    {
+        var candidates = StateFields.WithBases(message).Concat(message.GetInterfaces());
+        if (candidates.SelectMany(type => _contracts.Where(each => MessageOf(each) == type)).FirstOrDefault() is not { } contract)
+            return null;
+        var caller = typeof(EntityClass).GetMethod(Callers[DefinitionOf(contract)], BindingFlags.Static | BindingFlags.NonPublic)!;
+        return caller.MakeGenericMethod(contract.GenericTypeArguments).CreateDelegate<EntityHandler>();
+    }
+
+    private IEnumerable<string> Flaws()
+    {
+        var own = StateFields.WithBases(Type).Where(each => each.Assembly != typeof(DurableEntity).Assembly).ToList();
+        if (!State.CanCreate && !own.Exists(each => each.GetProperty("Initial", StateFields.Own) is not null))
+            yield return $"{State.Type.Name} has no constructor without arguments: override Initial";
+        if (PersistenceIdFormat is { } format && format.Split(PersistenceIdAttribute.Placeholder).Length != 2)
+            yield return $"[PersistenceId] needs {PersistenceIdAttribute.Placeholder} once";
+        foreach (var twice in Messages.CountBy(message => message).Where(message => message.Value > 1))
+            yield return $"{twice.Key.Name} has two handlers: keep one";
+        foreach (var message in _contracts.Where(contract => contract.GenericTypeArguments.Length == 1).Select(MessageOf))
+        {
+            if (Array.Find(message.GetInterfaces(), each => DefinitionOf(each) == typeof(IRequest<>)) is { } request)
+                yield return $"{message.Name} needs a reply: implement IHandles<{message.Name}, {MessageOf(request).Name}>";
+        }
+
+        foreach (var method in own.SelectMany(each => each.GetMethods(StateFields.Own)))
+        {
+            if (method.ReturnType == typeof(void) && method.IsDefined(typeof(AsyncStateMachineAttribute)))
+                yield return $"{method.Name} is async void, so nobody waits for it: return a Task, and implement IHandlesAsync";
+            var looksLikeHandler = method is { Name: "Handle" or "HandleAsync", IsPublic: true };
+            if (looksLikeHandler && method.GetParameters() is [{ ParameterType: var message }] && FindHandler(message) is null)
+                yield return $"{method.Name}({message.Name}) is never called: implement IHandles for it";
+        }
+    }
+}

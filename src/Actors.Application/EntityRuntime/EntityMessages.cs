@@ -1,0 +1,254 @@
+using System.Runtime.InteropServices;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Wire;
+using Akka.Event;
+
+namespace Actors.EntityRuntime;
+
+/// <summary>A message that only an <see cref="Entity{TState}"/> and its callers take.</summary>
+internal abstract record EntityMessage
+{
+    public abstract byte[] Encode();
+}
+
+/// <summary>Tells an entity to read its inbox.</summary>
+internal sealed record WakeEntity : EntityMessage, IDeadLetterSuppression
+{
+    public static readonly WakeEntity Instance = new();
+
+    public override byte[] Encode() => [];
+}
+
+/// <summary>One attempt of an ask.</summary>
+internal sealed record EntityRequest : EntityMessage
+{
+    private enum Field
+    {
+        Id = 1,
+        Payload = 2,
+        NeedsReceipt = 3,
+        TraceParent = 4,
+        Caller = 5,
+        Alias = 6,
+        CanonicalFingerprint = 7,
+        Context = 8,
+    }
+
+    public RequestId Id { get; set; }
+
+    /// <summary>A second id for the ask of a handler, which stays when the payload changes. See <see cref="AskTokens"/>.</summary>
+    public RequestId? Alias { get; set; }
+
+    /// <summary>See <see cref="MessageCodec"/>.</summary>
+    public ReadOnlyMemory<byte> Payload { get; set; }
+
+    /// <summary>With a token of the caller, <see cref="RequestFingerprint.Canonical"/>. Only the caller knows all its members.</summary>
+    public long? CanonicalFingerprint { get; set; }
+
+    /// <summary>True for a repetition, and with a token of the caller. Even a read or a refusal is stored then.</summary>
+    public bool NeedsReceipt { get; set; }
+
+    public string? TraceParent { get; set; }
+
+    public CallerContext Context { get; set; } = CallerContext.Empty;
+
+    /// <summary>See <see cref="CallOrigin.CallersOf"/>.</summary>
+    public List<string>? Callers { get; set; }
+
+    /// <summary>For the text of a failure.</summary>
+    public static string NameOf(object request) => request is EntityRequest ? "the request" : request.GetType().Name;
+
+    public static EntityRequest Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var request = new EntityRequest();
+        for (var field = new FieldReader(bytes); field.Next();)
+        {
+            switch ((Field)field.Number)
+            {
+                case Field.Id: request.Id = RequestId.Decode(field.Bytes()); break;
+                case Field.Payload: request.Payload = field.Bytes(); break;
+                case Field.NeedsReceipt: request.NeedsReceipt = field.Bool(); break;
+                case Field.TraceParent: request.TraceParent = field.Text(); break;
+                case Field.Alias: request.Alias = RequestId.Decode(field.Bytes()); break;
+                case Field.CanonicalFingerprint: request.CanonicalFingerprint = field.Int64(); break;
+                case Field.Context: request.Context = CallerContext.Parse(field.Text()); break;
+                case Field.Caller: (request.Callers ??= []).Add(field.Text()); break;
+            }
+        }
+
+        return request;
+    }
+
+    public override byte[] Encode()
+    {
+        var bytes = new ByteWriter(48 + Payload.Length);
+        var fields = new FieldWriter(bytes);
+        fields.Bytes((int)Field.Id, Id.Encode());
+        fields.Bytes((int)Field.Payload, Payload.Span);
+        fields.Bool((int)Field.NeedsReceipt, NeedsReceipt);
+        if (TraceParent is not null)
+            fields.Text((int)Field.TraceParent, TraceParent);
+        if (Alias is { } alias)
+            fields.Bytes((int)Field.Alias, alias.Encode());
+        if (CanonicalFingerprint is { } canonical)
+            fields.Int64((int)Field.CanonicalFingerprint, canonical);
+        if (Context.Json.Length > 0)
+            fields.Text((int)Field.Context, Context.Json);
+        foreach (var caller in CollectionsMarshal.AsSpan(Callers))
+            fields.Text((int)Field.Caller, caller);
+        return bytes.ToArray();
+    }
+}
+
+/// <summary>The numbers are on the wire and in receipts, so they stay.</summary>
+internal enum AnswerKind
+{
+    /// <summary>This and the next two are decisions of a handler.</summary>
+    Replied = 1,
+    Refused = 2,
+    Threw = 3,
+
+    /// <summary>The entity cannot start, or does not know the request.</summary>
+    Broken = 4,
+
+    /// <summary>See <see cref="EntityAnswer.Outcome"/>.</summary>
+    NotStored = 5,
+
+    /// <summary>The journal has not answered. A repetition finds out what it has stored.</summary>
+    Retry = 6,
+
+    /// <summary>The node runs an ordinary actor under this name, which has not got the request.</summary>
+    NotAnEntity = 7,
+}
+
+/// <summary>The answer to an <see cref="EntityRequest"/>. A receipt has the same form.</summary>
+internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
+{
+    /// <summary>The other request may be this one, as another release has sent it. So a new token could count it twice.</summary>
+    public const string TokenReuse = "the token was used for another request, which may have counted: check the entity's state";
+
+    private enum Field
+    {
+        Kind = 1,
+        Payload = 2,
+        Reason = 3,
+        Outcome = 4,
+        HasReceipt = 5,
+        Fingerprint = 6,
+        StoredBy = 7,
+        IsTransient = 8,
+        CanonicalFingerprint = 9,
+        HasAsked = 10,
+        IsErased = Receipts.ErasedField,
+        Erasure = 12,
+    }
+
+    public AnswerKind Kind { get; set; }
+
+    /// <summary>The reply; empty for null.</summary>
+    public ReadOnlyMemory<byte> Payload { get; set; }
+
+    public string Reason { get; set; } = "";
+
+    public Outcome Outcome { get; set; }
+
+    public bool HasReceipt { get; set; }
+
+    /// <summary>With a token, <see cref="RequestFingerprint.OfPayload"/>.</summary>
+    public long Fingerprint { get; set; }
+
+    /// <summary>With a token of the caller, <see cref="RequestFingerprint.Canonical"/>. Null below level 9 of the journal.</summary>
+    public long? CanonicalFingerprint { get; set; }
+
+    /// <summary>For a receipt with an alias, the id of the request that has stored it.</summary>
+    public RequestId? StoredBy { get; set; }
+
+    /// <summary>True when a <see cref="AnswerKind.Broken"/> entity may start at the next request.</summary>
+    public bool IsTransient { get; set; }
+
+    /// <summary>True when a handler has asked an entity before it <see cref="AnswerKind.Threw"/>. That ask may have counted.</summary>
+    public bool HasAsked { get; set; }
+
+    /// <summary>True when only the fact is left that the request has run.</summary>
+    public bool IsErased { get; set; }
+
+    /// <summary>In a receipt, the entity's last erasure at that time. A later one makes the answer count as erased.</summary>
+    public long Erasure { get; set; }
+
+    public bool IsDecision => Kind is AnswerKind.Replied or AnswerKind.Refused or AnswerKind.Threw;
+
+    public static EntityAnswer Of(AnswerKind kind, string reason = "") => new() { Kind = kind, Reason = reason };
+
+    public static EntityAnswer Of(Outcome outcome, string reason) => Of(AnswerKind.NotStored, reason) with { Outcome = outcome };
+
+    /// <summary>To a caller of 0.4.0, that outcome says too that the request may have counted, and does not run again.</summary>
+    public static EntityAnswer OfErased() =>
+        Of(Outcome.TokenReused, "the request has run before, and its reply is erased") with { IsErased = true, HasReceipt = true };
+
+    public static EntityAnswer Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var answer = new EntityAnswer();
+        for (var field = new FieldReader(bytes); field.Next();)
+        {
+            switch ((Field)field.Number)
+            {
+                case Field.Kind: answer.Kind = (AnswerKind)field.Int64(); break;
+                case Field.Payload: answer.Payload = field.Bytes(); break;
+                case Field.Reason: answer.Reason = field.Text(); break;
+                case Field.Outcome: answer.Outcome = (Outcome)field.Int64(); break;
+                case Field.HasReceipt: answer.HasReceipt = field.Bool(); break;
+                case Field.Fingerprint: answer.Fingerprint = field.Int64(); break;
+                case Field.StoredBy: answer.StoredBy = RequestId.Decode(field.Bytes()); break;
+                case Field.CanonicalFingerprint: answer.CanonicalFingerprint = field.Int64(); break;
+                case Field.HasAsked: answer.HasAsked = field.Bool(); break;
+                case Field.IsErased: answer.IsErased = field.Bool(); break;
+                case Field.Erasure: answer.Erasure = field.Int64(); break;
+                case Field.IsTransient: answer.IsTransient = field.Bool(); break;
+            }
+        }
+
+        return answer;
+    }
+
+    public override byte[] Encode()
+    {
+        var bytes = new ByteWriter(40 + Payload.Length);
+        var fields = new FieldWriter(bytes);
+        fields.Int64((int)Field.Kind, (long)Kind);
+        fields.Bytes((int)Field.Payload, Payload.Span);
+        fields.Text((int)Field.Reason, Reason);
+        fields.Int64((int)Field.Outcome, (long)Outcome);
+        fields.Bool((int)Field.HasReceipt, HasReceipt);
+        fields.Int64((int)Field.Fingerprint, Fingerprint);
+        if (StoredBy is { } storedBy)
+            fields.Bytes((int)Field.StoredBy, storedBy.Encode());
+        if (HasAsked)
+            fields.Bool((int)Field.HasAsked, HasAsked);
+        if (IsErased)
+            fields.Bool((int)Field.IsErased, IsErased);
+        if (Erasure > 0)
+            fields.Int64((int)Field.Erasure, Erasure);
+        if (IsTransient)
+            fields.Bool((int)Field.IsTransient, IsTransient);
+        if (CanonicalFingerprint is { } canonical)
+            fields.Int64((int)Field.CanonicalFingerprint, canonical);
+        return bytes.ToArray();
+    }
+
+    /// <summary>The exception of an answer that is no reply. A refusal is as that of a group.</summary>
+    /// <param name="entity">Such as <c>Cart 'ann'</c>.</param>
+    public Exception FailureOf(string entity, object request)
+    {
+        var reason = Outcome is Outcome.TokenReused && !IsErased ? TokenReuse : Reason;     // a node of 0.4.0 advises a new token
+        var text = $"{entity} could not answer {request.GetType().Name}: {reason}";
+        return Kind switch
+        {
+            AnswerKind.Refused => new OperationFailedException(Outcome.Failed, Reason),
+            AnswerKind.NotStored => new OperationFailedException(Outcome, text) { IsErased = IsErased },
+            AnswerKind.Threw or AnswerKind.Broken => new EntityFailedException(text, IsTransient) { HasChangedNothing = !HasAsked },
+            _ => new EntityFailedException(text, isTransient: true),
+        };
+    }
+}

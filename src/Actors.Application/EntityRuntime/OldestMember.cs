@@ -1,0 +1,50 @@
+using Actors.Persistence;
+using Actors.Replication;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Configuration;
+
+namespace Actors.EntityRuntime;
+
+/// <summary>Runs jobs while this is the oldest member with a role. It has no mailbox, and runs in Akka's publisher.</summary>
+/// <remarks>Two members may run them for a moment. Unlike a singleton, it needs no hand-over.</remarks>
+internal sealed class OldestMember(ExtendedActorSystem system, string role, Action<Jobs> start) : MinimalActorRef
+{
+    private readonly Cluster _cluster = Cluster.Get(system);
+    private readonly Jobs _jobs = PersistenceGroups.Of(system).Jobs;
+    private readonly HashSet<Member> _up = [];
+    private Jobs? _running;
+
+    public override ActorPath Path { get; } = system.Provider.TempPath();
+
+    public override IActorRefProvider Provider => system.Provider;
+
+    /// <exception cref="ConfigurationException">The application has replaced the roles.</exception>
+    public void Subscribe()
+    {
+        if (!_cluster.SelfRoles.Contains(role))
+            throw new ConfigurationException($"akka.cluster.roles lacks {role}, so timers, messages or effects would wait: add it");
+        _cluster.Subscribe(this, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
+    }
+
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        if (message is not ClusterEvent.IMemberEvent { Member: var member } || !member.HasRole(role))
+            return;
+        _up.Remove(member);
+        if (member.Status is MemberStatus.Up)
+            _up.Add(member);
+
+        var isOldest = _up.Min(Member.AgeOrdering)?.UniqueAddress == _cluster.SelfUniqueAddress;
+        if (!isOldest)
+        {
+            _running?.Stop();
+            _running = null;
+        }
+        else if (_running is null)
+        {
+            _running = _jobs.Part();
+            start(_running);
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using System.Runtime.InteropServices;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Typed;
+
+namespace Actors.EntityRuntime;
+
+/// <summary>Encodes what a handler does, while it does it.</summary>
+/// <param name="writer">The writer of the events.</param>
+internal sealed class PendingCommit(EntityHost host, JournalGroups groups, EntityAddress self, string writer) : ITurnOutput
+{
+    /// <summary>Bounds the work of one log entry.</summary>
+    private const int MaxBacklogItems = 1_000;
+
+    private EntityCommit? _commit;
+    private bool _hasStamps;
+
+    /// <summary>The number of the entity's last event before this commit.</summary>
+    public required long LastEvent { get; init; }
+
+    /// <summary>The entity's last erasure before this commit; 0 for none.</summary>
+    public required long EarlierErasure { get; init; }
+
+    public bool Erases => _commit?.Erasure > 0;
+
+    public long LastErasure => Erases ? Commit.Erasure : EarlierErasure;
+
+    /// <summary>True when a member of 0.4.0 would mishandle this commit, and could run the entity so far.</summary>
+    public bool NeedsUpgrade => Erases || (_hasStamps && EarlierErasure == 0);
+
+    /// <summary>A read makes none.</summary>
+    public EntityCommit Commit => _commit ??= new EntityCommit();
+
+    public List<(ReadOnlyMemory<byte> Content, IReadOnlyList<string> Tags)> Events { get; } = [];
+
+    public bool HasChanges => Events.Count > 0 || _commit?.BacklogItems > 0;
+
+    public void Clear()
+    {
+        Events.Clear();
+        _commit = null;
+        _hasStamps = false;
+    }
+
+    public void Record(object change) => Events.Add(host.EncodeEvent(change, writer));
+
+    public void Erase()
+    {
+        Events.Add((ErasureMark.Create(DateTime.UtcNow.Ticks), Tags: []));
+        Commit.Erasure = LastEvent + Events.Count;
+        Commit.Timers.Clear();
+    }
+
+    /// <summary>Gives the messages, timers and effects the form of 0.4.0.</summary>
+    public void RemoveStamps()
+    {
+        foreach (ref var message in CollectionsMarshal.AsSpan(Commit.Messages))
+            message = message with { Payload = PayloadStamp.Split(message.Payload).Payload };
+        foreach (ref var timer in CollectionsMarshal.AsSpan(Commit.Timers))
+            timer = timer with { Payload = PayloadStamp.Split(timer.Payload).Payload };
+        foreach (ref var effect in CollectionsMarshal.AsSpan(Commit.Effects))
+            effect = effect with { Payload = PayloadStamp.Split(effect.Payload).Payload };
+    }
+
+    public void Send(SentMessage message)
+    {
+        var target = host.ClassOf(message.Entity).AddressOf(message.Id, groups);
+        EntityIds.RequireUnreserved(host.System, message.Entity, message.Id);
+        Commit.Messages.Add(new Parcel(ParcelKind.Message, EncodeItem(message.Message, EarlierErasure)) { From = self, To = target });
+    }
+
+    // The delay counts too, so a late clock of this node makes no timer early.
+    public void Schedule(ScheduledTimer timer, TimeSpan delay) => Commit.Timers.Add(new TimerChange(
+        timer.Name, EncodeItem(timer.Message, LastErasure), (long)delay.TotalMilliseconds, timer.Time.ToUnixTimeMilliseconds() + 1));
+
+    public void Cancel(string name) => Commit.Timers.Add(new TimerChange(name, EncodeItem(item: null, LastErasure)));
+
+    public void Emit(object effect, string? key) =>
+        Commit.Effects.Add(new NewEffect(EncodeItem(effect, EarlierErasure, EffectOutbox.MaxEffectBytes), key));
+
+    /// <param name="erasure">Each later erasure ends the timer, or drops the return or the result.</param>
+    private ReadOnlyMemory<byte> EncodeItem(object? item, long erasure, int maxBytes = Parcel.MaxPayloadBytes)
+    {
+        if (Commit.BacklogItems == MaxBacklogItems)
+            throw new CommandRejectedException($"a request may have {MaxBacklogItems} messages, timers and effects: continue in a timer");
+        var bytes = host.Messages.Write(item);
+        host.Messages.NoteWaiting(bytes);
+        var stamp = new PayloadStamp(CallerContext.Current.Json, erasure);
+        _hasStamps |= item is not null && stamp != PayloadStamp.None;
+        bytes = stamp.AddTo(bytes);
+        return bytes.Length <= maxBytes
+            ? bytes
+            : throw new CommandRejectedException($"{item?.GetType().Name} of {bytes.Length} bytes is over the limit of {maxBytes}");
+    }
+}

@@ -1,0 +1,23 @@
+using System.IO.Hashing;
+using Actors.Hosting.NamedTypes;
+using Akka.Actor;
+using Akka.Serialization;
+
+namespace Actors.EntityRuntime;
+
+/// <summary>The hashes by which a receipt knows the request of its token. The README has the rules.</summary>
+internal static class RequestFingerprint
+{
+    /// <summary>The hash of the bytes, which each release stores and compares.</summary>
+    public static long OfPayload(EntityRequest call) => call.Id.IsToken ? (long)XxHash3.HashToUInt64(call.Payload.Span) : 0;
+
+    /// <summary>The hash of the declared name and the canonical JSON. Null for a request that has no such form.</summary>
+    public static long? Canonical(object request, ActorSystem system)
+    {
+        if (system.Settings.Setup.Get<Declarations>() is not { HasValue: true, Value.Trial.Serializer: { } names })
+            return null;
+        var form = Serialization.WithTransport(
+            (ExtendedActorSystem)system, (names, request), static state => state.names.CanonicalFormOf(state.request));
+        return form is null ? null : (long)XxHash3.HashToUInt64(form);
+    }
+}

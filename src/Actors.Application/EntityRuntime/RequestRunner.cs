@@ -1,0 +1,164 @@
+using System.Diagnostics;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Akka.Actor;
+using Akka.Event;
+
+namespace Actors.EntityRuntime;
+
+/// <summary>Answers the requests of one entity, so that each counts once. The README has the rules.</summary>
+internal sealed class RequestRunner(StoredEntity entity)
+{
+    private const string TooManyRecoveries = "too many entities of its node wait for their recovery: call fewer new ones at a time";
+
+    /// <summary>The caller of a slower handler may have repeated. Without a receipt, it would wait for a second run.</summary>
+    private static readonly TimeSpan SlowHandler = TimeSpan.FromMilliseconds(900);
+
+    /// <summary>Never throws. Null when the entity had missed a commit, so that the request must run again.</summary>
+    /// <param name="message">An <see cref="EntityRequest"/>, or the plain message of a <c>Tell</c> or of an older caller.</param>
+    public async ValueTask<EntityAnswer?> RunAsync(object message, IActorRef sender)
+    {
+        var call = message as EntityRequest;
+        var traceParent = (sender as ITracedSender)?.TraceParent;
+        TurnMeter? meter = null;
+        EntityAnswer? answer;
+        try
+        {
+            var sent = call is null ? message : entity.Host.Messages.Read(call.Payload)!;
+            var request = entity.Hosted.Class.Accept(sent, entity.Host.Upgrades);
+            meter = new TurnMeter(entity.Hosted.Name, request, TraceOf(call?.TraceParent ?? traceParent));
+            var isLoaded = entity.IsLoaded || await entity.TryLoadAsync(RefusableCaller(call, sender)).ConfigureAwait(false);
+            answer = isLoaded
+                ? await AnswerAsync(sent, request, call, meter.Value).ConfigureAwait(false)
+                : EntityAnswer.Of(Outcome.Overloaded, TooManyRecoveries);
+        }
+        catch (OperationFailedException e)
+        {
+            answer = EntityAnswer.Of(AnswerKind.Retry, e.Message);
+        }
+        catch (Exception e)
+        {
+            entity.Host.Log.Error(e, "{0} cannot run a request", entity.Name);
+            answer = EntityAnswer.Of(AnswerKind.Broken, PortableReplies.MessageOf(e));
+            answer.IsTransient = e is ConstructorFailedException;
+        }
+
+        meter?.End(answer?.Kind ?? AnswerKind.Retry);
+        return answer;
+    }
+
+    /// <summary>Null for the ask of a handler, whose work is under way.</summary>
+    private static ICaller? RefusableCaller(EntityRequest? call, IActorRef sender) =>
+        call is { Callers: null } ? (sender as AskSender)?.Caller : null;
+
+    private static StoredTrace TraceOf(string? traceParent) =>
+        ActivityContext.TryParse(traceParent, traceState: null, isRemote: true, out var span) ? new StoredTrace(span) : default;
+
+    /// <summary>Null when the request has not run before.</summary>
+    private EntityAnswer? FirstAnswer(EntityRequest call, long? canonical, long? canonicalAsSent, ReceiptLookup lookup)
+    {
+        const string TooOld = "the call is older than its receipt would be, so it may have counted: check the caller's clock";
+        if (lookup.Answer.IsEmpty)
+            return lookup.MayBeForgotten ? EntityAnswer.Of(Outcome.Unknown, TooOld) : null;
+        var first = ReadReceipt(lookup);
+        if (first.IsErased)
+            return first;
+        var hasSameBytes = first.Fingerprint == RequestFingerprint.OfPayload(call);
+        var hasSameValues = first.CanonicalFingerprint is { } stored && (stored == canonical || stored == canonicalAsSent);
+        return hasSameBytes || hasSameValues ? first : EntityAnswer.Of(Outcome.TokenReused, EntityAnswer.TokenReuse);
+    }
+
+    // An erasure cannot find the receipts of calls, so they keep their answers until they expire or are purged.
+    private EntityAnswer ReadReceipt(ReceiptLookup lookup)
+    {
+        var stored = EntityAnswer.Decode(lookup.Answer);
+        return stored.IsErased || stored.Erasure < entity.Erasure ? EntityAnswer.OfErased() : stored;
+    }
+
+    /// <summary>Null without a token of the caller, and below the level. A caller of 0.4.0 sends none, so this node makes it.</summary>
+    private async ValueTask<long?> CanonicalFingerprintAsync(object request, EntityRequest? call)
+    {
+        if (call is not { Id.IsToken: true, NeedsReceipt: true, Alias: null })
+            return null;
+        if (!await entity.CommitsAtAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
+            return null;
+        return call.CanonicalFingerprint ?? entity.Host.Messages.CanonicalFingerprintOf(request);
+    }
+
+    private bool MayHaveReceipt(EntityRequest call) => call.NeedsReceipt || call.Id.IsToken || call.Id.Time <= entity.Head.RepeatedUpTo;
+
+    /// <param name="request">What the upgrades have made of <paramref name="sent"/>; usually the same object.</param>
+    private async ValueTask<EntityAnswer?> AnswerAsync(object sent, object request, EntityRequest? call, TurnMeter meter)
+    {
+        var canonicalAsSent = await CanonicalFingerprintAsync(sent, call).ConfigureAwait(false);
+        var isUpgraded = canonicalAsSent is not null && !ReferenceEquals(sent, request);
+        var canonical = isUpgraded ? entity.Host.Messages.CanonicalFingerprintOf(request) : canonicalAsSent;
+        if (call is not null && MayHaveReceipt(call))
+        {
+            var lookup = await entity.Journal.FindReceiptAsync(entity.Address.PersistenceId, call.Id).ConfigureAwait(false);
+            if (!entity.Confirm(lookup.Version))
+                return null;
+            if (FirstAnswer(call, canonical, canonicalAsSent, lookup) is { } first)
+                return first;
+        }
+
+        if (call?.Alias is { } alias)
+        {
+            var lookup = await entity.Journal.FindReceiptAsync(entity.Address.PersistenceId, alias).ConfigureAwait(false);
+            if (!entity.Confirm(lookup.Version))
+                return null;
+            if (!lookup.Answer.IsEmpty)
+                return ReadReceipt(lookup);
+        }
+
+        var storesAlias = call?.Alias is not null && await entity.CommitsAtAsync(JournalMachine.NinthLevel).ConfigureAwait(false);
+        var start = Stopwatch.GetTimestamp();
+        var origin = new CallOrigin(entity.Name, call?.Id ?? RequestId.New(), (IReadOnlyList<string>?)call?.Callers ?? [])
+        {
+            Context = call?.Context ?? CallerContext.Empty,
+        };
+        var decision = await entity.DecideAsync(request, origin, DateTimeOffset.UtcNow, meter.Span, hasCaller: true).ConfigureAwait(false);
+        decision.Answer.HasAsked = origin.HasAsked && decision.Answer.Kind is AnswerKind.Threw;
+        var isSlow = Stopwatch.GetElapsedTime(start) > SlowHandler;
+        var needsReceipt = call is not null && (call.NeedsReceipt || origin.HasAsked || isSlow);
+        if (!decision.Answer.IsDecision || (!decision.Changes.HasChanges && !needsReceipt))
+            return decision.Answer;
+        decision.Changes.Commit.Trace = meter.Next;
+        decision.Answer.CanonicalFingerprint = canonical;
+        if (storesAlias)
+        {
+            decision.Changes.Commit.Alias = call!.Alias;
+            decision.Answer.StoredBy = call.Id;
+        }
+
+        return await CommitAsync(decision.Changes, decision.Answer, call).ConfigureAwait(false);
+    }
+
+    private async Task<EntityAnswer?> CommitAsync(PendingCommit changes, EntityAnswer answer, EntityRequest? call)
+    {
+        if (call is not null)
+        {
+            answer.HasReceipt = true;
+            answer.Erasure = changes.LastErasure;
+            answer.Fingerprint = RequestFingerprint.OfPayload(call);
+            changes.Commit.Request = call.Id;
+            changes.Commit.Answer = answer.Encode();
+        }
+
+        try
+        {
+            var repeatedAt = call is { NeedsReceipt: true } ? call.Id.Time : 0;
+            return await entity.TryCommitAsync(changes, repeatedAt).ConfigureAwait(false) ? answer : null;
+        }
+        catch (OperationFailedException e) when (e.NotApplied)
+        {
+            return EntityAnswer.Of(e.Outcome, e.Message);
+        }
+        catch (Exception e)
+        {
+            return EntityAnswer.Of(AnswerKind.Retry, e.Message);
+        }
+    }
+}

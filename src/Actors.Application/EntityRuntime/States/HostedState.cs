@@ -1,0 +1,46 @@
+using System.Collections.Concurrent;
+using Akka.Event;
+
+namespace Actors.EntityRuntime;
+
+/// <summary>What one node knows of the state of one class of entities.</summary>
+internal sealed class HostedState(EntityClass entity, StateShape shape, ILoggingAdapter log)
+{
+    /// <summary>The text of an application's exception may differ each time.</summary>
+    private const int MaxWarnings = 100;
+
+    private readonly ConcurrentDictionary<string, bool> _warnings = [];
+    private readonly Lock _lock = new();
+    private volatile bool _knowsInitial;
+
+    public StateShape Shape => shape;
+
+    public SharedObjects Shared { get; } = new(entity);
+
+    /// <summary>True once a handler has refused without an event. Only such a class pays for the cheap undo of that.</summary>
+    public bool HasRefused { get; set; }
+
+    /// <summary>Finds out what initial states share. That must happen before any entity of the class applies an event.</summary>
+    public void WatchInitial(EntityFactory objects)
+    {
+        if (_knowsInitial)
+            return;
+        lock (_lock)
+        {
+            if (_knowsInitial)
+                return;
+            using var one = objects.CreateSpare();
+            using var other = objects.CreateSpare();
+            one.Entity.Reset();
+            other.Entity.Reset();
+            Shared.Add(one.Entity.Value, other.Entity.Value);
+            _knowsInitial = true;
+        }
+    }
+
+    public void WarnOnce(string problem)
+    {
+        if (_warnings.Count < MaxWarnings && _warnings.TryAdd(problem, true))
+            log.Warning("a {0} {1}", entity.Type.Name, problem);
+    }
+}

@@ -1,0 +1,271 @@
+using System.Diagnostics;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Persistence.Members;
+using Actors.Persistence.Projections;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Wire;
+using Akka.Configuration;
+using Akka.Event;
+
+namespace Actors.EntityRuntime;
+
+/// <summary>What a handler has decided. Nothing of it is stored yet.</summary>
+/// <param name="Failure">The exception of the handler; usually null.</param>
+internal readonly record struct Decision(EntityAnswer Answer, PendingCommit Changes, Exception? Failure);
+
+/// <summary>Keeps the object of one entity in step with the journal. One task uses it at a time.</summary>
+internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityObject entity, string id)
+{
+    private JournalGroups _groups = null!;
+    private string? _writer;
+    private long _highest;
+    private long _lastEvent;
+
+    /// <summary>The argument is true when the inbox has parcels.</summary>
+    public event Action<bool>? Loaded;
+
+    public event Action<EntityCommit>? Committed;
+
+    public EntityHost Host => host;
+
+    public HostedClass Hosted => hosted;
+
+    /// <summary>Such as <c>Cart 'ann'</c>.</summary>
+    public string Name { get; } = EntityType.NameOf(hosted.Class.Type.Name, id);
+
+    public SnapshotPolicy Snapshots => entity.Snapshots;
+
+    /// <summary>That of the handler which runs, or has run last.</summary>
+    public CallOrigin? Origin { get; private set; }
+
+    /// <summary>False while the object may differ from the journal. The next four properties need a load.</summary>
+    public bool IsLoaded { get; private set; }
+
+    public EntityAddress Address { get; private set; } = EntityAddress.None;
+
+    public EntityJournal Journal { get; private set; } = null!;
+
+    public EntityHead Head { get; private set; } = EntityHead.None;
+
+    /// <inheritdoc cref="EntityStart.Erasure"/>
+    public long Erasure { get; private set; }
+
+    /// <exception cref="OperationFailedException">The journal does not answer. Any other exception is of the data or the class.</exception>
+    public Task LoadAsync() => TryLoadAsync(caller: null);
+
+    /// <summary>As <see cref="LoadAsync"/>. False when too many entities wait for their recovery, or the caller has gone.</summary>
+    public async Task<bool> TryLoadAsync(ICaller? caller)
+    {
+        if (!await host.Recoveries.TryEnterAsync(caller).ConfigureAwait(false))
+            return false;
+        try
+        {
+            await RecoverAsync().ConfigureAwait(false);
+            return true;
+        }
+        finally
+        {
+            host.Recoveries.Leave();
+        }
+    }
+
+    /// <summary>True when a commit would find the level. A new journal is given a moment to reach it.</summary>
+    public async ValueTask<bool> CommitsAtAsync(int level)
+    {
+        await host.Journal.WriterAsync(Address.PersistenceId).ConfigureAwait(false);
+        return await Journal.HasLevelAsync(level).ConfigureAwait(false);
+    }
+
+    /// <summary>False when an earlier instance has committed late. The entity must then be loaded again.</summary>
+    public bool Confirm(long version)
+    {
+        IsLoaded &= version == Head.Version;
+        return IsLoaded;
+    }
+
+    /// <summary>Runs a handler. A decision with changes must be committed next.</summary>
+    /// <param name="span">The span of the handler; usually null.</param>
+    /// <param name="hasCaller">False drops the reply, so that it cannot fail a message.</param>
+    /// <exception cref="OperationFailedException">The handler must run again later.</exception>
+    /// <exception cref="ConfigurationException">No state of the class can be trusted.</exception>
+    public async ValueTask<Decision> DecideAsync(object message, CallOrigin origin, DateTimeOffset time, Activity? span, bool hasCaller)
+    {
+        InvariantViolation.Require(IsLoaded, $"{Name} runs a handler, although its state is not loaded");
+        Origin = origin;
+        while (true)
+        {
+            var changes = NewCommit(span, origin.Context);
+            var turn = entity.NewTurn(changes, origin, time);
+            ReadOnlyMemory<byte> reply = default;
+            Exception? failure = null;
+            IsLoaded = false;       // until the turn is known to be sound, or is undone
+            try
+            {
+                var result = await turn.RunAsync(message).ConfigureAwait(false);
+                reply = host.Messages.Write(hasCaller ? result : null);
+            }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                failure = e;
+            }
+
+            entity.RequireSharedUnchanged();
+            if (origin.HasLostRegion)
+                throw new OperationFailedException(Outcome.Unavailable, $"the node of {Name} stops, so its handler runs on another one");
+            if (origin.HaveAsksSwapped)
+            {
+                await PrepareNextRunAsync(turn, origin).ConfigureAwait(false);
+                continue;
+            }
+
+            if (failure is not null)
+            {
+                IsLoaded = entity.TryUndo(turn, IsRefusal(failure));
+                return Failed(message, changes, failure, hasCaller);
+            }
+
+            if (changes.NeedsUpgrade && await RequireUpgradeAsync(changes).ConfigureAwait(false) is { } refusal)
+                return refusal;
+            if (entity.CheckReplay(changes, Address.PersistenceId, _lastEvent) is { } difference)
+                return Failed(message, changes, difference, hasCaller);
+            IsLoaded = true;
+            return new Decision(new EntityAnswer { Kind = AnswerKind.Replied, Payload = reply }, changes, Failure: null);
+        }
+    }
+
+    // Akka's replay filter drops the events of a writer that returns after another one.
+    public PendingCommit NewCommit(Activity? span, CallerContext context)
+    {
+        var writer = span is { Recorded: true } ? span.Id : null;
+        if (context.Json.Length > 0)
+            writer = PayloadCodec.WriterWith(writer ?? Guid.NewGuid().ToString(), context.Json);
+        _writer = writer is null ? _writer ?? Guid.NewGuid().ToString() : null;
+        return new PendingCommit(host, _groups, Address, writer ?? _writer!) { LastEvent = _lastEvent, EarlierErasure = Erasure };
+    }
+
+    /// <summary>False when the commit is fenced, and nothing is stored.</summary>
+    /// <param name="repeatedAt">The time of the call, if the commit has the receipt of a repetition.</param>
+    /// <exception cref="OperationFailedException">Nothing was stored, or with the outcome Unknown, perhaps all.</exception>
+    public async Task<bool> TryCommitAsync(PendingCommit changes, long repeatedAt = 0)
+    {
+        InvariantViolation.Require(IsLoaded || changes.Events.Count == 0, $"{Name} commits events, although its state is not loaded");
+        var hasState = IsLoaded && !changes.Erases;     // the fields of the object may have erased data, so it is renewed
+        IsLoaded = false;
+        await host.Journal.WriterAsync(Address.PersistenceId).ConfigureAwait(false);
+        await Journal.RequireLevelAsync().ConfigureAwait(false);
+
+        var commit = changes.Commit;
+        var last = _lastEvent + changes.Events.Count;
+        commit.PersistenceId = Address.Key;
+        commit.Head = new EntityHead(Head.Version, Math.Max(Head.RepeatedUpTo, repeatedAt), hosted.Name, id);
+        commit.Highest = _highest;
+        commit.FirstEvent = _lastEvent + 1;
+        commit.Events = await EncodeEventsAsync(changes).ConfigureAwait(false);
+        if (hasState)
+            commit.Snapshot = await Snapshots.OnCommitAsync(entity.Entity, Journal, changes.Events.Count, last).ConfigureAwait(false);
+
+        var (result, version) = await Journal.CommitAsync(Address.PersistenceId, commit).ConfigureAwait(false);
+        if (result is CommitResult.OutboxFull)
+            throw new OperationFailedException(Outcome.Overloaded, $"{EntityOutbox.Limit} of its messages wait for one entity: try later");
+        if (result is not CommitResult.Stored)
+            return false;
+
+        InvariantViolation.Require(version > Head.Version, $"the commit of {Name} has the version {version} after {Head.Version}");
+        Head = commit.Head with { Version = version };
+        _highest = changes.Events.Count > 0 ? last : _highest;
+        _lastEvent = last;
+        entity.OnCommitted();
+        IsLoaded = hasState;
+        Committed?.Invoke(commit);
+        return true;
+    }
+
+    private async ValueTask<ReadOnlyMemory<byte>> EncodeEventsAsync(PendingCommit changes)
+    {
+        if (changes.Events.Count == 0)
+            return default;
+        var events = new ByteWriter();
+        await Journal.Events.AddEventsAsync(events, changes.Events).ConfigureAwait(false);
+        return events.Memory;
+    }
+
+    /// <summary>Null when the commit can be stored. Until all members are upgraded, its backlog gets no context.</summary>
+    private async ValueTask<Decision?> RequireUpgradeAsync(PendingCommit changes)
+    {
+        var subject = changes.Erases ? "an erasure" : "the context of a message, a timer or an effect";
+        string obstacle;
+        if (!await CommitsAtAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
+            obstacle = Journal.NeedsNinthLevel(subject);
+        else if (ErasureRoles.FindOlderMember(host.System) is { } member)
+            obstacle = $"{subject} needs {VersionNames.Own} on all members: upgrade {member}";
+        else
+            return null;
+
+        if (changes.Erases)
+        {
+            changes.Clear();
+            var failure = new OperationFailedException(Outcome.Unavailable, obstacle);
+            return new Decision(EntityAnswer.Of(failure.Outcome, obstacle), changes, failure);
+        }
+
+        host.StateOf(hosted).WarnOnce($"stores its context only with its events, because {obstacle}");
+        changes.RemoveStamps();
+        return null;
+    }
+
+    private static bool IsRefusal(Exception failure) =>
+        failure is CommandRejectedException or OperationFailedException { Outcome: Outcome.Failed };
+
+    private Decision Failed(object message, PendingCommit changes, Exception failure, bool hasCaller)
+    {
+        changes.Clear();
+        if (IsRefusal(failure))
+            return new Decision(EntityAnswer.Of(AnswerKind.Refused, PortableReplies.MessageOf(failure)), changes, failure);
+        if (hasCaller || !TransientFailures.Include(failure))
+            host.Log.Error(failure, "{0} has failed in its handler of {1}, and stores nothing of it", Name, message.GetType().Name);
+        return new Decision(EntityAnswer.Of(AnswerKind.Threw, EntityFailure.OfHandler(failure).Reason), changes, failure);
+    }
+
+    private async Task PrepareNextRunAsync(EntityTurn turn, CallOrigin origin)
+    {
+        origin.BeginNextRun();
+        IsLoaded = entity.TryUndo(turn, isRefusal: false);
+        if (IsLoaded)
+            return;
+        var version = Head.Version;
+        await LoadAsync().ConfigureAwait(false);
+        if (Head.Version != version)
+            throw new OperationFailedException(Outcome.Unavailable, $"an earlier instance of {Name} has committed meanwhile");
+    }
+
+    private async Task RecoverAsync()
+    {
+        var persistenceId = hosted.PersistenceIdOf(id);
+        var journal = await host.Journal.ReaderAsync(persistenceId).ConfigureAwait(false)
+            ?? await host.Journal.WriterAsync(persistenceId).ConfigureAwait(false);
+        _groups = host.Journal.Known!;
+        Address = hosted.AddressOf(id, _groups);
+        Journal = journal.Entities;
+
+        var start = await Journal.ReadStartAsync(persistenceId).ConfigureAwait(false);
+        hosted.RequireOwnerOf(persistenceId, start);
+        if (start.IsErasing)
+        {
+            // It would also erase the receipts of the next commits.
+            await Journal.FinishErasuresAsync().ConfigureAwait(false);
+            start = await Journal.ReadStartAsync(persistenceId).ConfigureAwait(false);
+        }
+
+        _lastEvent = await entity.RecoverAsync(journal, persistenceId, start).ConfigureAwait(false);
+        InvariantViolation.Require(_lastEvent >= start.Highest, $"{Name} has recovered up to event {_lastEvent} of {start.Highest}");
+
+        Head = start.Head;
+        Erasure = start.Erasure;
+        _highest = start.Highest;
+        _writer = null;
+        IsLoaded = true;
+        Loaded?.Invoke(start.HasInbox);
+    }
+}

@@ -1,0 +1,216 @@
+using System.Reflection;
+using System.Text;
+using Actors.Calls;
+using Actors.EntityRuntime;
+using Actors.Flow;
+using Actors.Hosting;
+using Actors.Hosting.NamedTypes;
+using Actors.Persistence;
+using Actors.Persistence.EntityStore;
+using Actors.Persistence.Projections;
+using Actors.ThinClients;
+using Akka.Actor;
+using Akka.Actor.Internal;
+using Akka.Cluster.Sharding;
+using Akka.Event;
+using Akka.Hosting;
+
+namespace Actors;
+
+/// <param name="MayArriveTwice">True for <c>AskRepeating</c>.</param>
+/// <param name="Token">The idempotency token of the caller; usually null.</param>
+internal readonly record struct AskMode(bool MayArriveTwice, string? Token = null);
+
+/// <summary>Sends messages to the entities of one shard region.</summary>
+/// <param name="region">Completes when Akka has started the region.</param>
+internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef> region)
+{
+    private readonly MessageCheck _check = new(system);
+    private readonly EntityClass? _durable = EntityClass.Find(type);
+    private readonly Upgrades _upgrades = Upgrades.Of(system);
+    private readonly DirectCallsFeature? _direct = NodePlan.Of(system).Find<DirectCallsFeature>();
+    private readonly string _entity = type.Name;
+    private readonly Type? _idType = IdTypes.Of(type);
+
+    public TimeSpan DefaultTimeout { get; } = TimeoutOf(system);
+
+    public IActorRef Region => region.IsCompletedSuccessfully ? region.Result : throw NotStarted();
+
+    private static bool IsInEntity => EntityTurn.Current is not null || InternalCurrentActorCellKeeper.Current is not null;
+
+    private CallTable Calls => field ??= CallTable.Of(system);
+
+    private ILoggingAdapter Log => field ??= Logging.GetLogger(system, typeof(EntityRef));
+
+    /// <summary>Null on a member.</summary>
+    private GatewayRef? Gateway => region.IsCompletedSuccessfully ? region.Result as GatewayRef : null;
+
+    private RegionShortcut? Shortcut => field ??= Gateway is null ? _direct?.Shortcuts.GetValueOrDefault(Region.Path.Name) : null;
+
+    private MessageCodec Codec => field ??= new MessageCodec((ExtendedActorSystem)system);
+
+    public static TimeSpan TimeoutOf(ActorSystem system) =>
+        system.Settings.AskTimeout > TimeSpan.Zero ? system.Settings.AskTimeout : AskRepeater.Window;
+
+    /// <summary>Null unless the type is an interface that stands for entities.</summary>
+    public static string? NameOfContract(Type type) => type.IsInterface ? type.GetCustomAttribute<NameAttribute>()?.Name : null;
+
+    /// <summary>The class behind a contract on this node, or else the type itself.</summary>
+    public static Type ClassOf(Type type, ActorsBuilder? declared) =>
+        declared?.Entities.FirstOrDefault(entity => entity.Value == NameOfContract(type)).Key ?? type;
+
+    /// <param name="type">The class of the entities, or their contract.</param>
+    public static RegionClient Of(ActorSystem system, Type type)
+    {
+        var declared = NodePlan.Of(system).Find<ApplicationFeature>()?.Declared;
+        if (declared is { IsThinClient: true } && NameOfContract(type) is { } name)
+            return new(system, type, Task.FromResult<IActorRef>(new GatewayRef(GatewayRouter.Of(system), new GatewayTarget(name))));
+        var entity = ClassOf(type, declared);
+        return new(system, entity, ActorRegistry.For(system).GetAsync(entity));
+    }
+
+    /// <inheritdoc cref="IdTypes.Normalize"/>
+    public string Normalize(string id) => IdTypes.Normalize(_entity, _idType, id);
+
+    public void Tell(string id, object message)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        if (Gateway is { } gateway)
+        {
+            _ = WarnOfLossAsync(gateway.OperateAsync(gateway.FrameOf(FrameKind.Tell, id, message), DefaultTimeout, CancellationToken.None));
+            return;
+        }
+
+        _durable?.RequireHandlerFor(message, _upgrades);
+        if (_durable is not null && EntityTurn.Current is not null)
+            throw new InvalidOperationException($"a Tell from a handler is no part of its write: use Send<{_entity}>");
+        var sender = EntityTurn.Current is null ? ActorCell.GetCurrentSelfOrNoSender() : null;
+        if (_check.IsOnSingleNode && sender is not null)
+            sender = new CheckedSender(sender, _check, Log);
+        Region.Tell(Envelope(id, message), sender);
+    }
+
+    public Task WaitForProjectionAsync(string id, string name, TimeSpan? timeout, CancellationToken cancellation)
+    {
+        if (Gateway is { } gateway)
+        {
+            var frame = new CallFrame { Kind = FrameKind.AwaitProjection, Entity = id, Manifest = name };
+            return gateway.OperateAsync(frame, timeout ?? DefaultTimeout, cancellation);
+        }
+
+        return _durable is null
+            ? throw new NotSupportedException($"only {_entity} knows its persistence id: use ActorSystem.WaitForProjectionAsync")
+            : system.WaitForProjectionAsync(name, EntityHost.Of(system).ClassOf(type).PersistenceIdOf(id), timeout, cancellation);
+    }
+
+    // Not async, because each state machine costs a read a few percent.
+    public Task<TReply> AskAsync<TReply>(string id, object request, AskMode mode, TimeSpan timeout, CancellationToken cancellation)
+    {
+        if (cancellation.IsCancellationRequested)
+            return Task.FromCanceled<TReply>(cancellation);
+        if (!region.IsCompletedSuccessfully)
+            return AskAfterStartAsync<TReply>(id, request, mode, timeout, cancellation);
+        try
+        {
+            if (timeout == TimeSpan.Zero && !mode.MayArriveTwice)
+                timeout = Timeout.InfiniteTimeSpan;     // as with Akka's Ask
+            if (timeout != Timeout.InfiniteTimeSpan)
+                ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
+            var unrouted = _direct is { Peers: not null } && !IsInEntity ? _direct.Unrouted : null;
+            if (unrouted?.IsFull() is true)
+                return Task.FromException<TReply>(Overload());
+            var isOrdinary = _durable is null && Gateway is null;       // a gateway says which kind it has
+            var call = isOrdinary ? OrdinaryCall<TReply>(id, request, mode) : DurableCall<TReply>(id, request, mode);
+            unrouted?.Add(call, (((ShardingEnvelope)call.Request).Message as EntityRequest)?.Payload.Length ?? 0);
+            return call.RunAsync(timeout, cancellation);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return Task.FromException<TReply>(e);
+        }
+    }
+
+    private static EntityFailedException Overload() => new(UnroutedCalls.WhyFull, isTransient: true) { HasChangedNothing = true };
+
+    private async Task<TReply> AskAfterStartAsync<TReply>(string id, object request, AskMode mode, TimeSpan timeout, CancellationToken stop)
+    {
+        try
+        {
+            await region.WaitAsync(timeout, stop).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw NotStarted();
+        }
+
+        return await AskAsync<TReply>(id, request, mode, timeout, stop).ConfigureAwait(false);
+    }
+
+    private async Task WarnOfLossAsync(Task tell)
+    {
+        await tell.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (tell.Exception?.InnerException is { } failure)
+            Log.Warning("a Tell to {0} may be lost: {1}", _entity, failure.Message);
+    }
+
+    private EntityCall<TReply> OrdinaryCall<TReply>(string id, object request, AskMode mode)
+    {
+        if (!string.IsNullOrEmpty(mode.Token))
+            throw new NotSupportedException($"{_entity} is an ordinary actor, and takes no token: derive it from Entity<TState>");
+        EntityTurn.Current?.Origin?.NoteAsk();
+        return new(Calls, _check, _entity)
+        {
+            Recipient = Region,
+            Request = Envelope(id, request),
+            Repeats = mode.MayArriveTwice,
+            IsNested = IsInEntity,
+        };
+    }
+
+    private DurableCall<TReply> DurableCall<TReply>(string id, object request, AskMode mode)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        _durable?.RequireHandlerFor(request, _upgrades);
+        var first = new EntityRequest { Id = RequestId.New(), Payload = Codec.Write(request), Context = CallerContext.Current };
+        var origin = EntityTurn.Current?.Origin;
+        if (origin is not null)
+        {
+            var target = EntityType.NameOf(_entity, id);
+            first.Callers = origin.CallersOf(target);
+            origin.RequireRunning(Region);
+            origin.NoteAsk();
+            origin.Tokens.Assign(first, target);
+        }
+
+        if (!string.IsNullOrEmpty(mode.Token))
+        {
+            first.Id = RequestId.OfToken(Encoding.UTF8.GetBytes(mode.Token));
+            first.Alias = null;
+            first.NeedsReceipt = true;
+            first.CanonicalFingerprint = Codec.CanonicalFingerprintOf(request);
+        }
+
+        var call = new DurableCall<TReply>(Calls, _check, _entity, Codec, request)
+        {
+            Recipient = Region,
+            Request = new ShardingEnvelope(id, first),
+            Repeats = true,
+            MayArriveTwice = mode.MayArriveTwice,
+            IsNested = IsInEntity,
+            Origin = origin,
+            Shortcut = Shortcut,
+            Tokens = first.Alias is null ? null : origin!.Tokens,
+        };
+        first.TraceParent = call.TraceParent;       // Akka.Remote has no field for it
+        return call;
+    }
+
+    private ShardingEnvelope Envelope(string id, object message)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        return new ShardingEnvelope(id, _check.Pass(message));
+    }
+
+    private InvalidOperationException NotStarted() =>
+        new($"the region of {_entity} has not started: call AddEntity<{_entity}>, and add your hosted service after AddActors or AddAkka");
+}

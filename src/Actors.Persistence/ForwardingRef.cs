@@ -12,7 +12,7 @@ internal abstract class ForwardingRef(IActorRef target) : MinimalActorRef
 
     public override bool IsLocal => Target.IsLocal;
 
-    protected IInternalActorRef Target { get; } = (IInternalActorRef)target;
+    protected IInternalActorRef Target { get; set; } = (IInternalActorRef)target;
 
     public override void SendSystemMessage(ISystemMessage message) => Target.SendSystemMessage(message);
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Actors.EntityRuntime;
 using Actors.Persistence;
 using Akka.Actor;
 
@@ -58,5 +59,9 @@ internal sealed class AskSender(IActorRef asker, object request, EntityQueue own
         _openRequest = null;
         open.End();
         Target.Tell(message is CallRefusal ? message : owner.Replies.Translate(message, isRemote: !Target.IsLocal), sender);
+
+        // Akka keeps the sender of an actor's last message, and a local call holds its reply. An Entity<T> answers only once.
+        if (message is EntityAnswer)
+            Target = (IInternalActorRef)Provider.DeadLetters;
     }
 }

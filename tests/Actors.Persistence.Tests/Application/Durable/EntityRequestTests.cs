@@ -54,17 +54,16 @@ public sealed class EntityRequestTests : NotebookTest
     }
 
     [Fact]
-    public async Task An_idle_entity_does_not_keep_the_reply_of_its_last_ask()
+    public async Task Idle_entities_do_not_keep_the_replies_of_their_last_asks()
     {
         await StartAsync();
+        List<WeakReference> replies = [];
+        for (var id = 0; id < 500; id++)
+            replies.Add(new WeakReference(await Book($"{id}").Ask(new Script())));
 
-        var reply = await Task.Run(async () => new WeakReference(await Book().Ask(new Script("record a"))));
+        GC.Collect();
 
-        await Eventually.TrueAsync("the reply is collected", () =>
-        {
-            GC.Collect();
-            return !reply.IsAlive;
-        });
+        Assert.InRange(replies.Count(reply => reply.IsAlive), 0, 100);      // each shard keeps the sender of its last message
     }
 
     [Fact]

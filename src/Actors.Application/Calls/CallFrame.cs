@@ -83,7 +83,7 @@ internal sealed class CallFrame
 
     public string Manifest { get; set; } = "";
 
-    public byte[] Payload { get; set; } = [];
+    public ReadOnlyMemory<byte> Payload { get; set; }
 
     /// <summary>Without a call, the path of the sender. With one, the address of the caller's node, unless that sends the frame.</summary>
     public string Sender { get; set; } = "";
@@ -120,6 +120,7 @@ internal sealed class CallFrame
     public int MaxLength => NumberBytes + Payload.Length + Region.Length + Sender.Length + TraceParent.Length
         + Encoding.UTF8.GetByteCount(Entity) + Encoding.UTF8.GetByteCount(Manifest);
 
+    /// <summary>The payload is not copied, so the bytes must not change later.</summary>
     /// <exception cref="MalformedException">The bytes are no whole fields.</exception>
     public static CallFrame Read(ReadOnlyMemory<byte> bytes)
     {
@@ -136,7 +137,7 @@ internal sealed class CallFrame
                 case Field.Entity: frame.Entity = field.Text(); break;
                 case Field.Serializer: frame.Serializer = (int)field.Int64(); break;
                 case Field.Manifest: frame.Manifest = field.Text(); break;
-                case Field.Payload: frame.Payload = field.Bytes().ToArray(); break;
+                case Field.Payload: frame.Payload = field.Bytes(); break;
                 case Field.Sender: frame.Sender = field.Text(); break;
                 case Field.IsForwarded: frame.IsForwarded = field.Bool(); break;
                 case Field.TraceParent: frame.TraceParent = field.Text(); break;
@@ -166,7 +167,7 @@ internal sealed class CallFrame
         Write(fields, Field.Entity, Entity);
         Write(fields, Field.Serializer, Serializer);
         Write(fields, Field.Manifest, Manifest);
-        fields.Bytes((int)Field.Payload, Payload);
+        fields.Bytes((int)Field.Payload, Payload.Span);
         Write(fields, Field.Sender, Sender);
         Write(fields, Field.IsForwarded, IsForwarded ? 1 : 0);
         Write(fields, Field.TraceParent, TraceParent);

@@ -77,7 +77,7 @@ internal sealed class CallPayloads(ExtendedActorSystem system)
         {
             message = frame.Serializer == EntitySerializer.Id
                 ? EntitySerializer.Decode(frame.Payload, frame.Manifest)
-                : Deserialize(system, frame.Serializer, frame.Manifest, frame.Payload);
+                : Deserialize(system, frame.Serializer, frame.Manifest, frame.Payload.ToArray());
             return null;
         }
         catch (Exception e) when (e is not OutOfMemoryException)

@@ -10,7 +10,7 @@ namespace Actors.EntityRuntime;
 /// <summary>A message that only an <see cref="Entity{TState}"/> and its callers take.</summary>
 internal abstract record EntityMessage
 {
-    public abstract byte[] Encode();
+    public abstract ReadOnlyMemory<byte> Encode();
 }
 
 /// <summary>Tells an entity to read its inbox.</summary>
@@ -18,7 +18,7 @@ internal sealed record WakeEntity : EntityMessage, IDeadLetterSuppression
 {
     public static readonly WakeEntity Instance = new();
 
-    public override byte[] Encode() => [];
+    public override ReadOnlyMemory<byte> Encode() => default;
 }
 
 /// <summary>One attempt of an ask.</summary>
@@ -81,7 +81,7 @@ internal sealed record EntityRequest : EntityMessage
         return request;
     }
 
-    public override byte[] Encode()
+    public override ReadOnlyMemory<byte> Encode()
     {
         var bytes = new ByteWriter(48 + Payload.Length);
         var fields = new FieldWriter(bytes);
@@ -98,7 +98,7 @@ internal sealed record EntityRequest : EntityMessage
             fields.Text((int)Field.Context, Context.Json);
         foreach (var caller in CollectionsMarshal.AsSpan(Callers))
             fields.Text((int)Field.Caller, caller);
-        return bytes.ToArray();
+        return bytes.Memory;
     }
 }
 
@@ -212,7 +212,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         return answer;
     }
 
-    public override byte[] Encode()
+    public override ReadOnlyMemory<byte> Encode()
     {
         var bytes = new ByteWriter(40 + Payload.Length);
         var fields = new FieldWriter(bytes);
@@ -234,7 +234,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
             fields.Bool((int)Field.IsTransient, IsTransient);
         if (CanonicalFingerprint is { } canonical)
             fields.Int64((int)Field.CanonicalFingerprint, canonical);
-        return bytes.ToArray();
+        return bytes.Memory;
     }
 
     /// <summary>The exception of an answer that is no reply. A refusal is as that of a group.</summary>

@@ -23,7 +23,7 @@ internal sealed class EntitySerializer(ExtendedActorSystem system) : SerializerW
         _ => "w",
     };
 
-    public static EntityMessage Decode(byte[] bytes, string manifest)
+    public static EntityMessage Decode(ReadOnlyMemory<byte> bytes, string manifest)
     {
         try
         {
@@ -43,7 +43,7 @@ internal sealed class EntitySerializer(ExtendedActorSystem system) : SerializerW
 
     public override string Manifest(object o) => ManifestOf((EntityMessage)o);
 
-    public override byte[] ToBinary(object obj) => ((EntityMessage)obj).Encode();
+    public override byte[] ToBinary(object obj) => ((EntityMessage)obj).Encode().ToArray();
 
     public override object FromBinary(byte[] bytes, string manifest) => Decode(bytes, manifest);
 }

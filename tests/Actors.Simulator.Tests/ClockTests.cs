@@ -27,6 +27,21 @@ public sealed class ClockTests
     }, FewSeeds);
 
     [Fact]
+    public Task A_node_joins_although_its_clock_is_set_back_while_it_starts() => Simulate.ApplicationAsync<Cart>(static async cluster =>
+    {
+        await cluster.StartAsync(faults: 0);
+        var node = cluster.Nodes[0];
+        node.Clock.Error = TimeSpan.FromHours(1);
+
+        // The others refuse its first join, because they still have its earlier process.
+        await cluster.InjectAsync(FaultKind.Crash, TimeSpan.FromMilliseconds(50), node);
+        await Task.Delay(TimeSpan.FromSeconds(1.5));
+        node.Clock.Error = TimeSpan.Zero;
+
+        await cluster.HealAsync();
+    }, FewSeeds);
+
+    [Fact]
     public Task The_stopwatch_and_the_timers_of_a_node_drift_together() => Simulate.ApplicationAsync<Cart>(static async cluster =>
     {
         await cluster.StartAsync(faults: 0, nodes: 1);

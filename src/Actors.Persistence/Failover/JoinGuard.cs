@@ -20,6 +20,9 @@ internal sealed class JoinGuard(
     /// <summary>New seeds interrupt a join that is under way, so they must be rare.</summary>
     private static readonly TimeSpan RedirectInterval = TimeSpan.FromSeconds(5);
 
+    /// <summary>A smaller step of the wall clock hardly delays a join.</summary>
+    private static readonly TimeSpan ClockStep = TimeSpan.FromSeconds(1);
+
     private readonly Cluster _cluster = Cluster.Get(system);
     private readonly HeldJoins _joins = system.Settings.Setup.Get<HeldJoins>().Value;
     private readonly Dictionary<string, TimeSpan> _pingAt = [];
@@ -29,6 +32,7 @@ internal sealed class JoinGuard(
     private TimeSpan _surveyAt;
     private TimeSpan _redirectAt;
     private TimeSpan? _waitsSince;
+    private (Address Target, DateTimeOffset ClockOrigin)? _lastJoin;
 
     /// <summary>Why this process waits to join; usually null.</summary>
     public string? Obstacle { get; private set; }
@@ -38,17 +42,23 @@ internal sealed class JoinGuard(
 
     private TimeSpan Now => NodePlatform.Of(system).Clock.Elapsed;
 
+    /// <summary>It changes only with the error of the wall clock.</summary>
+    private DateTimeOffset ClockOrigin => NodePlatform.Of(system).Clock.UtcNow - Now;
+
     public async Task RunAsync(CancellationToken stop)
     {
         _joins.Claim();
         for (; members.All.Count == 0 && !_cluster.IsTerminated; await Task.Delay(Interval, stop).ConfigureAwait(false))
         {
-            if (_joins.Wanted(_cluster) is { } address)
+            if ((_joins.Wanted(_cluster) ?? StalledJoin()) is { } address)
                 Review(address);
         }
 
         (Obstacle, IsStuck) = (null, false);
     }
+
+    // Akka repeats a failed join by the wall clock. After that was set back by an hour, Akka would wait for an hour.
+    private Address? StalledJoin() => _lastJoin is var (target, origin) && origin - ClockOrigin > ClockStep ? target : null;
 
     private void Review(Address wanted)
     {
@@ -58,11 +68,13 @@ internal sealed class JoinGuard(
         IsStuck = Now - _waitsSince > JoinPolicy.JournalWait;
         if (Obstacle is null)
         {
+            _lastJoin = (wanted, ClockOrigin);
             _joins.Allow(_cluster, wanted);
             _redirectAt = Now + RedirectInterval;
         }
         else if (Now >= _redirectAt && policy.SeedsInPlaceOf(target) is [_, ..] seeds)
         {
+            _lastJoin = null;
             _cluster.JoinSeedNodes(seeds.Select(AkkaMembers.AddressOf));
             _redirectAt = Now + RedirectInterval;
         }

@@ -78,7 +78,8 @@ internal sealed class EventFeed(
         {
             var (tag, client) = (parts.Source.TagName, await journal.ReaderAsync(group).ConfigureAwait(false));
             var listener = parts.NewsOf(client.Group).Listen(Topics.OfTag(tag), stop);
-            var pace = new FeedPace(parts, client, parts.NewsOf(client.Group).Listen(Topics.Waiters, stop));
+            var pace = new FeedPace(parts, client);
+            _ = pace.ListenAsync(stop);
             for (var after = reached[group]; ;)
             {
                 await RoomAsync(stop).ConfigureAwait(false);

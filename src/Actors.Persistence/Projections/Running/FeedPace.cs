@@ -1,8 +1,7 @@
 namespace Actors.Persistence.Projections;
 
 /// <summary>The pauses of a feed that keeps up with one busy group. Each batch costs a read and a commit, however small it is.</summary>
-/// <param name="waiters">Hears of callers that wait for a projection.</param>
-internal sealed class FeedPace(ProjectionParts parts, JournalClient journal, JournalNews.Listener waiters)
+internal sealed class FeedPace(ProjectionParts parts, JournalClient journal)
 {
     public static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(20);
 
@@ -14,11 +13,22 @@ internal sealed class FeedPace(ProjectionParts parts, JournalClient journal, Jou
 
     private static readonly TimeSpan LongPause = TimeSpan.FromMilliseconds(200);
 
-    private Task _sign = waiters.NextAsync();
-    private long? _awaitedAt;
+    private volatile Task _sign = Task.CompletedTask;
+    private long _awaitedAt = parts.Time.GetTimestamp();
     private long _countedSince = parts.Time.GetTimestamp();
     private int _events;
     private bool _isBusy;
+
+    /// <summary>Hears of callers that wait for a projection, until <paramref name="stop"/> is cancelled.</summary>
+    public async Task ListenAsync(CancellationToken stop)
+    {
+        var waiters = parts.NewsOf(journal.Group).Listen(Topics.Waiters, stop);
+        for (_sign = waiters.NextAsync(); !stop.IsCancellationRequested; _sign = waiters.NextAsync())
+        {
+            await _sign.ConfigureAwait(false);
+            Volatile.Write(ref _awaitedAt, parts.Time.GetTimestamp());
+        }
+    }
 
     public void Count(int events) => _events += events;
 
@@ -43,14 +53,5 @@ internal sealed class FeedPace(ProjectionParts parts, JournalClient journal, Jou
         return _isBusy;
     }
 
-    private bool IsAwaited()
-    {
-        if (_sign.IsCompleted)
-        {
-            _sign = waiters.NextAsync();
-            _awaitedAt = parts.Time.GetTimestamp();
-        }
-
-        return _awaitedAt is { } at && parts.Time.GetElapsedTime(at) < Hurry;
-    }
+    private bool IsAwaited() => parts.Time.GetElapsedTime(Volatile.Read(ref _awaitedAt)) < Hurry;
 }

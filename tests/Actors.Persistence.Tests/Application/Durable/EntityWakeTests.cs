@@ -1,13 +1,15 @@
+using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Replication;
 
 namespace Actors.Persistence.Tests.Application.Durable;
 
-/// <summary>New work beside a backlog of timers whose handlers do not end.</summary>
+/// <summary>New work beside a backlog of messages whose handlers do not end.</summary>
 [Gate]
 public sealed class EntityWakeTests : NotebookTest
 {
-    private const int Sleepers = 3_000;
+    private const int Sleepers = 10_000;
+    private const int Sends = 500;
 
     [Theory]
     [InlineData(1)]
@@ -16,9 +18,10 @@ public sealed class EntityWakeTests : NotebookTest
     {
         Hocon = $"akka.persistence.journal.replicated.groups = {groups}";
         await StartAsync(app => app.AddEntity<Archive>("archives"));
-        await Parallel.ForAsync(0, Sleepers, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (id, _) =>
-            await RunAsync("soon timer see sleeper, wait", $"sleeper-{id}"));
-        await Eventually.TrueAsync("all timers have fired", async () => (await BacklogAsync(BacklogList.Timers)).Count == 0);
+
+        // The sleepers are woken from the first one on, so a few large requests must make them all.
+        await Task.WhenAll(Enumerable.Range(0, Sleepers / Sends).Select(id => RunAsync($"times {Sends} send {id}-# doze", $"sender-{id}")));
+        await Eventually.TrueAsync("the sleepers fill a window", () => Knobs.Seen.Count >= DueWindow.DefaultPlaces);
 
         await RunAsync("send bob record message; archive box soon timer see archive");
         await BecomesAsync("bob", "message");

@@ -123,6 +123,7 @@ internal class Notebook(Knobs knobs, IServiceProvider services) : Entity<Notes, 
             case ["emit", var key, var steps]: Emit(new Errand(steps), key); break;
             case ["see", var text]: knobs.Seen.Enqueue(text); break;
             case ["wait"]: await knobs.Go.Task; break;
+            case ["doze"]: await HandleAsync(new Script("see sleeper; wait")); break;
             case ["take", var time]: knobs.Seen.Enqueue(await TakeTimeAsync(Number(time))); break;
             case ["leak"]: knobs.Seen.Enqueue(LeakAsync()); break;
             case ["times", var count, var steps]:

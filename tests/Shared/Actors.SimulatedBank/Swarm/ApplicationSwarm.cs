@@ -18,6 +18,7 @@ public sealed class ApplicationSwarm
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan GatewayDrainTime = TimeSpan.FromSeconds(3);
     private static readonly string[] Ids = ["a", "b", "c", "d", "e", "f"];
+    private static readonly string[] QuietIds = ["quiet-1", "quiet-2", "quiet-3"];
 
     private readonly SimulatedCluster _cluster;
     private readonly Witness _witness;
@@ -81,12 +82,13 @@ public sealed class ApplicationSwarm
         _frontEnd = _cluster.AddFrontEnd<ApplicationSwarm>("--Shape=front");
         if (_cluster.HasVirtualTime && !_isOrderly && _random.Next(2) == 0)
             DisturbClocks();
-        var changes = _releases?.RollOutAndBackAsync() ?? _random.Next(4) switch
+        var changes = _releases?.RollOutAndBackAsync() ?? _random.Next(5) switch
         {
             0 => ChangeNodesAsync(),
             1 when !_isOrderly => InterruptJoinAsync(),
             2 when !_isOrderly => StrikeFrontEndAsync(),
             3 when !_isOrderly => InterruptMessagesAsync(),
+            4 when !_isOrderly => ReadWhileIsolatedAsync(),
             _ => Task.CompletedTask,
         };
         for (; _cluster.HasFaults || !changes.IsCompleted; await Task.Delay(_random.Next(_isOrderly ? 150 : 400)))
@@ -150,27 +152,48 @@ public sealed class ApplicationSwarm
         await _cluster.InjectAsync(kind, TimeSpan.FromMilliseconds(_random.Next(8_000)), contact);
     }
 
-    private async Task UseAsync(SimulatedNode node, string id)
+    // No write makes these entities wait at the isolated node. So only its lease keeps them from answering beside their successors.
+    private async Task ReadWhileIsolatedAsync()
+    {
+        var nodes = _cluster.Nodes.ToArray();
+        _random.Shuffle(nodes);
+        await AskQuietAsync(nodes[0], () => new GetEntries());
+        var fault = _cluster.InjectAsync(FaultKind.Isolate, TimeSpan.FromMilliseconds(_random.Next(6_000, 10_000)), nodes[0]);
+        for (; !fault.IsCompleted; await Task.Delay(1_000))
+        {
+            _ = AskQuietAsync(nodes[1], () => new Append(++_numbers));
+            _ = AskQuietAsync(nodes[0], () => new GetEntries());
+        }
+
+        Task AskQuietAsync(SimulatedNode node, Func<IRequest<Entries>> request) =>
+            Task.WhenAll(QuietIds.Select(id => TryAsync(node, () => AskAsync(node, id, request()))));
+    }
+
+    private Task UseAsync(SimulatedNode node, string id) => TryAsync(node, async () =>
+    {
+        if (_releases is not null && _random.Next(3) == 0)
+            await _releases.UseAsync(node, ++_numbers);
+        else if (_random.Next(7) == 0)
+            await _profileUsers.UseAsync(node, ++_numbers);
+        else if (_random.Next(12) == 0)
+            await _shoppers.UseAsync(node, ++_numbers);
+        else if (_random.Next(2) == 0)
+            await _customers.UseAsync(node, ++_numbers);
+        else if (_random.Next(6) == 0)
+            await PublishAsync(node, ++_numbers);
+        else if (_random.Next(4) == 0)
+            await node.CallAsync(services => MarkAsync(services.GetRequiredService<Entities<ILedger>>()[id], node));
+        else
+            await AskAsync(node, id, _random.Next(3) == 0 ? new GetEntries() : new Append(++_numbers), repeats: _random.Next(2) == 0);
+    });
+
+    private async Task TryAsync(SimulatedNode node, Func<Task> call)
     {
         var start = DateTime.UtcNow;
         try
         {
-            if (!node.IsRunning)
-                return;
-            if (_releases is not null && _random.Next(3) == 0)
-                await _releases.UseAsync(node, ++_numbers);
-            else if (_random.Next(7) == 0)
-                await _profileUsers.UseAsync(node, ++_numbers);
-            else if (_random.Next(12) == 0)
-                await _shoppers.UseAsync(node, ++_numbers);
-            else if (_random.Next(2) == 0)
-                await _customers.UseAsync(node, ++_numbers);
-            else if (_random.Next(6) == 0)
-                await PublishAsync(node, ++_numbers);
-            else if (_random.Next(4) == 0)
-                await node.CallAsync(services => MarkAsync(services.GetRequiredService<Entities<ILedger>>()[id], node));
-            else
-                await AskAsync(node, id, _random.Next(3) == 0 ? new GetEntries() : new Append(++_numbers), repeats: _random.Next(2) == 0);
+            if (node.IsRunning)
+                await call();
         }
         catch (EntityFailedException e)
         {
@@ -259,7 +282,8 @@ public sealed class ApplicationSwarm
         await PublishAsync(_frontEnd, last);
         await _cluster.EventuallyAsync(async () =>
         {
-            var events = (await Task.WhenAll(Ids.Select(id => AskAsync(nodes[0], id, new GetEntries())))).Sum(numbers => numbers.Length);
+            var ledgers = await Task.WhenAll(Ids.Concat(QuietIds).Select(id => AskAsync(nodes[0], id, new GetEntries())));
+            var events = ledgers.Sum(numbers => numbers.Length);
             var counted = await nodes[0].CallAsync(all => all.GetRequiredService<TypedGroup<Append, long>>().QueryAsync(new AllEntries()));
             if (counted != events)
                 throw new PropertyException("Each Event Counts Once", $"the projection has {counted} of {events} events");

@@ -84,7 +84,7 @@ spec:
       lifecycle: { preStop: { exec: { command: [sleep, "5"] } } }
       volumeMounts:
         - { name: data, mountPath: /mnt/data }
-        - { name: config, mountPath: /mnt/config, readOnly: true }
+        - { name: settings, mountPath: /mnt/config, readOnly: true }
         - { name: certs, mountPath: /mnt/certs, readOnly: true }
         - { name: tmp, mountPath: /tmp }
         {{- if .Values.zoneFromLabels }}
@@ -100,7 +100,8 @@ spec:
         - { name: restore, mountPath: /mnt/restore, readOnly: true }
         {{- end }}
   volumes:
-    - name: config
+    # The manifests have a volume "config" of another type, which a take-over would merge with this one.
+    - name: settings
       downwardAPI: { items: [{ path: node.conf, fieldRef: { fieldPath: "metadata.annotations['actors/settings']" } }] }
     - name: certs
       projected:

@@ -258,8 +258,10 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
             Warnings = health.Warnings is [_, ..] warnings ? warnings : null,
             Transfers = health.Transfers.Count > 0 ? [.. health.Transfers.Select(StateTransferEntry.Of)] : null,
             Retired = health.Retired.Count > 0 ? [.. health.Retired.Select(RetiredEntry.Of)] : null,
-            Backup = backups is not null && await backups is var backup && backup != new BackupStatus() ? BackupState.Of(backup) : null,
+            Backup = backups is null ? null : StateOf(await backups),
         };
+
+        static BackupState? StateOf(BackupStatus backup) => backup == new BackupStatus() ? null : BackupState.Of(backup);
     }
 
     private async Task<BroadcastEntry[]?> BroadcastAsync(IBroadcast broadcast)

@@ -73,9 +73,14 @@ internal sealed record NodeSettings(
     public bool ServesHttp { get; init; }
 
     /// <summary>Where others reach <see cref="Http"/>, or empty. A server on all addresses has the host of the node.</summary>
-    public string HttpUrl => Http is { } http
-        ? $"{(Tls is null ? "http" : "https")}://{(http.IsWildcard ? http with { Host = Address.Host } : http)}"
-        : "";
+    public string HttpUrl => Http switch
+    {
+        { IsWildcard: true } http => $"{HttpScheme}://{http with { Host = Address.Host }}",
+        { } http => $"{HttpScheme}://{http}",
+        null => "",
+    };
+
+    private string HttpScheme => Tls is null ? "http" : "https";
 
     /// <summary>The broadcast groups to which only the nodes themselves may send.</summary>
     public IReadOnlyList<string> OwnBroadcastGroups { get; init; } = [];

@@ -16,7 +16,8 @@ internal static class KubernetesCommand
     /// <summary>The setting for a machine with these labels. Empty without both.</summary>
     public static string ZoneSetting(string? region, string? zone)
     {
-        var place = string.IsNullOrEmpty(zone) ? region : $"{(string.IsNullOrEmpty(region) ? "default" : region)}/{zone}";
+        var regionOfZone = string.IsNullOrEmpty(region) ? "default" : region;
+        var place = string.IsNullOrEmpty(zone) ? region : $"{regionOfZone}/{zone}";
         return string.IsNullOrEmpty(place) ? "" : $"actors.zone = {JsonSerializer.Serialize(place)}\n";
     }
 

@@ -291,8 +291,12 @@ public sealed class ApplicationSwarm
                 throw new PropertyException("Every Node Hears", $"{deaf} lacks the last broadcast");
         });
         _witness.CheckOrderOfBroadcasts();
-        for (var use = 0; use < 2 && _releases is not null; use++)
-            await _cluster.EventuallyAsync(() => _releases.UseAsync(nodes[0], ++_numbers));
+        if (_releases is not null)
+        {
+            await _cluster.EventuallyAsync(() => _releases.UseEntityAsync(nodes[0], ++_numbers));
+            await _cluster.EventuallyAsync(() => _releases.UseListAsync(nodes[0], ++_numbers));
+        }
+
         await _cluster.EventuallyAsync(() => _customers.AuditAsync(nodes[0]));
         await _cluster.EventuallyAsync(() => _shoppers.AuditAsync(nodes[0]));
         await _cluster.EventuallyAsync(() => _profileUsers.AuditAsync(nodes[0]));

@@ -6,7 +6,7 @@ using Actors.Typed;
 
 namespace Actors.SimulatedBank;
 
-/// <summary>The event and the stored value of one release.</summary>
+/// <summary>The event and the stored value of one release. JSON refuses a stored value that is named and sealed.</summary>
 public interface IMemoLine<out TSelf>
 {
     int Value { get; }
@@ -19,7 +19,7 @@ public interface IMemoLine<out TSelf>
 [Name("memos")] public interface IMemo;
 
 [JsonDerivedType(typeof(FirstLine), "line")]
-public sealed record FirstLine(int Number) : IMemoLine<FirstLine>
+public record FirstLine(int Number) : IMemoLine<FirstLine>
 {
     int IMemoLine<FirstLine>.Value => Number;
 
@@ -27,7 +27,7 @@ public sealed record FirstLine(int Number) : IMemoLine<FirstLine>
 }
 
 [JsonDerivedType(typeof(ExtendedLine), "line")]
-public sealed record ExtendedLine(long Number, string Note = "") : IMemoLine<ExtendedLine>
+public record ExtendedLine(long Number, string Note = "") : IMemoLine<ExtendedLine>
 {
     int IMemoLine<ExtendedLine>.Value => (int)Number;
 
@@ -35,7 +35,7 @@ public sealed record ExtendedLine(long Number, string Note = "") : IMemoLine<Ext
 }
 
 [JsonDerivedType(typeof(RenamedLine), "line")]
-public sealed record RenamedLine(int Position) : IMemoLine<RenamedLine>
+public record RenamedLine(int Position) : IMemoLine<RenamedLine>
 {
     public static bool IsRefused => true;
 
@@ -100,11 +100,14 @@ internal sealed class Releases(SimulatedCluster cluster, Witness witness)
     }
 
     /// <summary>A misread line would show as a number that has changed.</summary>
-    public Task UseAsync(SimulatedNode node, int number) => number % 2 == 0 || node.IsClient
-        ? witness.CheckAsync("memo", new Append(number), () =>
-            node.CallAsync(services => services.GetRequiredService<Entities<IMemo>>()["a"].Ask(new Append(number))))
-        : witness.CheckAsync("memo list", new Append(number), () =>
-            node.CallAsync(services => services.GetRequiredService<TypedGroup<int, Entries>>().SubmitAsync(number)));
+    public Task UseAsync(SimulatedNode node, int number) =>
+        number % 2 == 0 || node.IsClient ? UseEntityAsync(node, number) : UseListAsync(node, number);
+
+    public Task UseEntityAsync(SimulatedNode node, int number) => witness.CheckAsync("memo", new Append(number), () =>
+        node.CallAsync(services => services.GetRequiredService<Entities<IMemo>>()["a"].Ask(new Append(number))));
+
+    public Task UseListAsync(SimulatedNode node, int number) => witness.CheckAsync("memo list", new Append(number), () =>
+        node.CallAsync(services => services.GetRequiredService<TypedGroup<int, Entries>>().SubmitAsync(number)));
 
     private static void Declare<TLine>(ActorsBuilder declared) where TLine : IMemoLine<TLine> => declared
         .AddEntity<Memo<TLine>>("memos", shards: 2)

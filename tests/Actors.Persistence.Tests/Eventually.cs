@@ -8,4 +8,7 @@ internal static class Eventually
     public static Task TrueAsync(string goal, Func<bool> condition) => Poll.UntilAsync(condition, goal);
 
     public static Task TrueAsync(string goal, Func<Task<bool>> condition) => Poll.UntilAsync(condition, goal);
+
+    /// <summary>For a value that changes. A failure shows it.</summary>
+    public static Task FitsAsync<T>(string goal, T value, Func<T, bool> fits) => Poll.UntilAsync(() => Task.FromResult(value), fits, goal);
 }

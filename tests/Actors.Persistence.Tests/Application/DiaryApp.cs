@@ -53,8 +53,9 @@ internal sealed class DiaryApp : IAsyncDisposable
 
     public Task StartAsync() => Web.StartAsync().WaitAsync(Patience);
 
-    public Task LogsAsync(string text) =>
-        Eventually.TrueAsync($"the log has '{text}'", () => Log.Any(line => line.Text.Contains(text, StringComparison.Ordinal)));
+    /// <summary>A failure shows the whole log.</summary>
+    public Task LogsAsync(string text) => Eventually.FitsAsync(
+        $"the log has '{text}'", Log.Select(line => line.Text), lines => lines.Any(line => line.Contains(text, StringComparison.Ordinal)));
 
     public async ValueTask DisposeAsync()
     {

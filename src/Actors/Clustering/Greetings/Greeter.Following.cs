@@ -24,6 +24,12 @@ internal sealed partial class Greeter
 
     private Greeting Own => Bare with { Cursor = _local.Copy.Cursor, LeadsRoot = _local.LeadsRoot };
 
+    /// <summary>True for a new node that may still be refused. It must get no vote, which its end would take from a quorum.</summary>
+    /// <remarks>The first start needs the initial nodes, and its restore may need all nodes, before there are any contracts.</remarks>
+    private bool AwaitsContracts => _parts.Client.Gate is { IsOpen: false }
+        && _local.Copy.Node(_node.Id) is null or { State: NodeState.Removed }
+        && !_local.Identity!.Founders.Contains(_node.Id) && !_local.MayAwaitRestore;
+
     private void Enter()
     {
         var identity = _local.Identity!;
@@ -97,7 +103,7 @@ internal sealed partial class Greeter
     {
         // Without reports, a node counts as down, and loses its copies in the end.
         var hasBadDisk = _disk.IsStuck || _local.Damage is { HasStoppedReplicas: true };
-        var isFit = _local.Refusal is null && !_admission.AwaitsRival(Now) && !hasBadDisk;
+        var isFit = _local.Refusal is null && !_admission.AwaitsRival(Now) && !hasBadDisk && !AwaitsContracts;
         var report = isFit ? _report.Make(Now) : null;
         var content = RootFields.Encode((Bare with { Report = report, LeadsRoot = _local.LeadsRoot }).Write);
         if (isDue || !content.AsSpan().SequenceEqual(_reported))

@@ -154,6 +154,7 @@ public sealed class ContractClusterTests : IAsyncLifetime
 
         await UseAsync(node, First, times: 2);
         Assert.Single(node.Cluster.State.Members);
+        Assert.Single(IHostedNode.Of(node.System).Node.Metadata.Nodes);     // a second one would get a vote in the metadata group
 
         async Task RefuseAsync(Task<DiaryApp> start, Assembly release, string line)
         {

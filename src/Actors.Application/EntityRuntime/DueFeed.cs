@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Members;
@@ -15,7 +14,7 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    /// <summary>When the pass for new work has been behind for so long, it leaves the backlog to the other pass.</summary>
+    /// <summary>When the pass for new work has been behind for so long, it leaves all but the newest to the other pass.</summary>
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(1);
 
     private volatile byte[] _cursor = [];
@@ -46,25 +45,56 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
     private async Task FollowAsync(JournalNews.Listener news, CancellationToken stop)
     {
         var running = new DueWindow(DueWindow.DefaultPlaces);
-        for ((byte[] End, long SeenAt)? backlog = null; !stop.IsCancellationRequested;)
+        var start = DueList.CursorAfter(await journal.Events.PresentAsync().ConfigureAwait(false));
+        while (!stop.IsCancellationRequested)
         {
             var change = news.NextAsync();
+            if (!await TryCatchUpAsync(running, stop).ConfigureAwait(false))
+            {
+                // The backlog may never leave its places. What is older than this pass may be too much to read.
+                running = new DueWindow(DueWindow.DefaultPlaces);
+                _cursor = start.AsSpan().SequenceCompareTo(_cursor) > 0 ? start : _cursor;
+                await StartAsync(await SkipToNewestAsync().ConfigureAwait(false), running, stop).ConfigureAwait(false);
+            }
+
+            await change.WaitAsync(stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Starts all work after the cursor. False when that takes longer than <see cref="MaxLag"/>.</summary>
+    private async Task<bool> TryCatchUpAsync(DueWindow running, CancellationToken stop)
+    {
+        using var lag = new CancellationTokenSource(MaxLag);
+        while (true)
+        {
             var page = await journal.ReadDueAsync(list, _cursor).ConfigureAwait(false);
-            if (page.HasMore)
-                backlog ??= (DueList.CursorAfter(await journal.Events.PresentAsync().ConfigureAwait(false)), Stopwatch.GetTimestamp());
-            await StartAsync(page.Items, running, stop).ConfigureAwait(false);
+            foreach (var entity in page.Items)
+            {
+                await running.WaitForPlaceAsync(lag.Token).ConfigureAwait(false);
+                stop.ThrowIfCancellationRequested();
+                if (lag.IsCancellationRequested)
+                    return false;
+                running.Add(work(journal, entity.Id, stop), stop);
+                _cursor = entity.Cursor;
+            }
+
+            if (!page.HasMore)
+                return true;
+        }
+    }
+
+    /// <summary>Moves the cursor to the end of the list, and returns the last entities on its way. They fit into one window.</summary>
+    private async Task<List<DueEntity>> SkipToNewestAsync()
+    {
+        List<DueEntity> newest = [];
+        while (true)
+        {
+            var page = await journal.ReadDueAsync(list, _cursor).ConfigureAwait(false);
+            newest = [.. newest.Concat(page.Items).TakeLast(DueWindow.DefaultPlaces)];
             if (page.Items is [.., var last])
                 _cursor = last.Cursor;
             if (!page.HasMore)
-            {
-                backlog = null;
-                await change.WaitAsync(stop).ConfigureAwait(false);
-            }
-            else if (backlog is var (end, seenAt) && Stopwatch.GetElapsedTime(seenAt) > MaxLag)
-            {
-                backlog = null;
-                _cursor = end.AsSpan().SequenceCompareTo(_cursor) > 0 ? end : _cursor;
-            }
+                return newest;
         }
     }
 
@@ -90,7 +120,7 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
     {
         foreach (var entity in entities)
         {
-            await running.WaitForPlaceAsync().ConfigureAwait(false);
+            await running.WaitForPlaceAsync(stop).ConfigureAwait(false);
             stop.ThrowIfCancellationRequested();
             running.Add(work(journal, entity.Id, stop), stop);
         }

@@ -16,8 +16,6 @@ internal sealed class DueWindow(int places)
     {
         var ended = QuietlyAsync(work);
         Add(ended, QuietlyAsync(ended.WaitAsync(SlowWork, stop)));
-
-        static async Task QuietlyAsync(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <param name="ended">Completes with the work, and never fails.</param>
@@ -26,11 +24,14 @@ internal sealed class DueWindow(int places)
 
     public bool HasPlace() => _running.Count < places || FreePlaces();
 
-    public async ValueTask WaitForPlaceAsync()
+    /// <summary>Also ends, without an exception, when <paramref name="giveUp"/> is cancelled.</summary>
+    public async ValueTask WaitForPlaceAsync(CancellationToken giveUp = default)
     {
-        while (!HasPlace())
-            await Task.WhenAny(_running.Select(work => work.Leaves)).ConfigureAwait(false);
+        while (!giveUp.IsCancellationRequested && !HasPlace())
+            await QuietlyAsync(Task.WhenAny(_running.Select(work => work.Leaves)).WaitAsync(giveUp)).ConfigureAwait(false);
     }
+
+    private static async Task QuietlyAsync(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private bool FreePlaces()
     {

@@ -1,9 +1,10 @@
 using Actors.Hosting;
+using Actors.Persistence.EntityStore;
 using Actors.Replication;
 
 namespace Actors.Persistence.Tests.Application.Durable;
 
-/// <summary>New work beside a backlog whose handlers do not end.</summary>
+/// <summary>New work beside a backlog of handlers that do not end.</summary>
 public sealed class EntityWakeTests : NotebookTest
 {
     [Fact, Gate]
@@ -19,25 +20,41 @@ public sealed class EntityWakeTests : NotebookTest
         await NewWorkOvertakesAsync(Sleepers);
     }
 
-    // It fails on a busy machine: no sender wakes the target, and the feed takes the message for a part of the backlog.
-    [LongFact]
-    public async Task A_backlog_that_still_grows_delays_no_new_message_from_another_journal_group()
+    [Fact, Gate]
+    public async Task A_message_from_another_journal_group_overtakes_a_backlog_that_has_just_arrived()
     {
         const int Senders = 20, Sends = 500;
         Hocon = "akka.persistence.journal.replicated.groups = 2";
         await StartAsync(app => app.AddEntity<Archive>("archives"));
         await Task.WhenAll(Enumerable.Range(0, Senders).Select(id => RunAsync($"times {Sends} send {id}-# doze", $"sender-{id}")));
+        await Eventually.TrueAsync("all messages are in their inboxes", async () => await CountDueAsync() == Senders * Sends);
 
         await NewWorkOvertakesAsync(Senders * Sends);
     }
 
+    private async Task<int> CountDueAsync()
+    {
+        var (list, count) = (DueList.PrefixOf(DueKind.Inbox, "books"), 0);
+        foreach (var journal in Journal.Unchecked.Select(group => group.Entities))
+        {
+            var page = await journal.ReadDueAsync(list, after: []);
+            for (; page.HasMore; page = await journal.ReadDueAsync(list, page.Items[^1].Cursor))
+                count += page.Items.Count;
+            count += page.Items.Count;
+        }
+
+        return count;
+    }
+
+    // A request would wake the target, so the test only listens.
     private async Task NewWorkOvertakesAsync(int sleepers)
     {
-        await RunAsync("send bob record message; archive box soon timer see archive");
-        await BecomesAsync("bob", "message");
+        var started = Knobs.Seen.Count;
+        await RunAsync($"send {IdInOtherGroup("book-")} see message; archive box soon timer see archive");
+        await Eventually.TrueAsync("the message has run", () => Knobs.Seen.Contains("message"));
         await Eventually.TrueAsync("the timer of another class has run", () => Knobs.Seen.Contains("archive"));
 
-        Assert.InRange(Knobs.Seen.Count, 1, sleepers - 1);
+        Assert.InRange(Knobs.Seen.Count - started, 2, (sleepers - started) / 2);
         var replicas = await App.System.GetReplication().StatusAsync(DiaryApp.Patience);
         Assert.Contains(replicas, replica => replica.Backlog is { Messages: > 0 } backlog && backlog.Age > TimeSpan.Zero);
         Knobs.Go.SetResult();

@@ -47,10 +47,12 @@ internal sealed class ClusterFounding
     private readonly TimeSpan _start;
     private readonly TimeSpan _silence;
     private readonly Dictionary<NodeId, JoinAnswer> _answers = [];
+    private readonly Dictionary<string, TimeSpan> _seenAt = [];     // the members of the last Patience
     private (NodeId Candidate, TimeSpan Until) _vote;
     private bool _hasFounded;
     private TimeSpan? _majoritySince;
     private TimeSpan? _outnumberedSince;
+    private TimeSpan? _memberSince;
 
     /// <param name="self">This node.</param>
     /// <param name="nodes">All configured nodes, in the same order everywhere.</param>
@@ -97,6 +99,18 @@ internal sealed class ClusterFounding
             _answers[answer.From] = answer;
     }
 
+    /// <summary>Notes the members of this node's cluster, each by the id that the cluster has while that member is the oldest.</summary>
+    public void See(IEnumerable<string> members, TimeSpan now)
+    {
+        foreach (var member in members)
+            (_seenAt[member], _memberSince) = (now, _memberSince ?? now);
+        foreach (var (member, at) in _seenAt)
+        {
+            if (now - at > Patience)
+                _seenAt.Remove(member);
+        }
+    }
+
     /// <summary>The next step of this node.</summary>
     /// <param name="cluster">The cluster that it is in; empty for none.</param>
     /// <param name="now">The time.</param>
@@ -117,9 +131,13 @@ internal sealed class ClusterFounding
 
     private bool IsOutnumbered(string cluster, List<JoinAnswer> answers, TimeSpan now)
     {
-        var isOutnumbered = answers.Where(answer => answer.Cluster.Length > 0 && answer.Cluster != cluster).GroupBy(answer => answer.Cluster).Any(other => other.Count() >= Majority);
-        _outnumberedSince = isOutnumbered ? _outnumberedSince ?? now : null;
-        return now - _outnumberedSince >= Patience;
+        var other = answers.Where(answer => answer.Cluster.Length > 0 && answer.Cluster != cluster)
+            .GroupBy(answer => answer.Cluster).FirstOrDefault(nodes => nodes.Count() >= Majority)?.Key;
+        _outnumberedSince = other is null ? null : _outnumberedSince ?? now;
+
+        // Late gossip explains only an oldest member that this node has known too.
+        var isForeign = other is not null && !_seenAt.ContainsKey(other) && now - _memberSince >= Patience;
+        return isForeign || now - _outnumberedSince >= Patience;
     }
 
     /// <summary>

@@ -163,7 +163,8 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
 
     private void Act()
     {
-        switch (_founding!.Next(Membership(), _clock.Elapsed))
+        _founding!.See(_cluster.State.Members.Select(member => member.UniqueAddress.ToString()), _clock.Elapsed);
+        switch (_founding.Next(Membership(), _clock.Elapsed))
         {
             case JoinStep.Found:
                 _log.Info("{0} founds the Akka cluster", _self);
@@ -171,10 +172,18 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
                 break;
             case JoinStep.Leave:
                 _log.Warning("most nodes are in another Akka cluster: {0} stops now, and joins them when it is started again", _self);
+                NodeLifecycle.Of(Context.System).OnStop(NodeStage.Application, "down-in-minority", DownSelfAsync);
                 _restart();
                 Context.Stop(Self);
                 break;
         }
+    }
+
+    // An orderly exit would wait for members that have gone long ago.
+    private Task DownSelfAsync()
+    {
+        _cluster.Down(_cluster.SelfAddress);
+        return Task.CompletedTask;
     }
 
     /// <summary>The id of the cluster that this node is in: the address of its oldest member. Empty for none.</summary>

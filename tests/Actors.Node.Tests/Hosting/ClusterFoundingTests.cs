@@ -96,6 +96,27 @@ public sealed class ClusterFoundingTests
         Assert.Empty(world.Foundings);
     });
 
+    [Theory]
+    [InlineData("unknown", 60, 60)]
+    [InlineData("unknown", 4, 10)]
+    [InlineData("former", 60, 70)]
+    public void A_node_leaves_at_once_unless_it_is_new_or_has_known_the_oldest_of_the_others(string theirs, int heardAt, int leavesAt)
+    {
+        NodeId[] nodes = [new("n1"), new("n2"), new("n3")];
+        var founding = new ClusterFounding(nodes[0], nodes, isNew: false, TimeSpan.Zero, World.Silence);
+
+        var first = Enumerable.Range(0, 100).First(second =>
+        {
+            var now = TimeSpan.FromSeconds(second);
+            founding.See(second < heardAt ? ["former", "own"] : ["own"], now);
+            foreach (var other in second < heardAt ? [] : nodes[1..])
+                founding.Hear(new JoinAnswer(other, now, theirs, IsVote: false));
+            return founding.Next("own", now) is JoinStep.Leave;
+        });
+
+        Assert.Equal(leavesAt, first);
+    }
+
     /// <summary>Nodes in virtual time with a simple model of Akka.Cluster: a node without a cluster joins that of another node.</summary>
     private sealed class World
     {

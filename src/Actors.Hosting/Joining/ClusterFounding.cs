@@ -135,8 +135,9 @@ internal sealed class ClusterFounding
             .GroupBy(answer => answer.Cluster).FirstOrDefault(nodes => nodes.Count() >= Majority)?.Key;
         _outnumberedSince = other is null ? null : _outnumberedSince ?? now;
 
-        // Late gossip explains only an oldest member that this node has known too.
-        var isForeign = other is not null && !_seenAt.ContainsKey(other) && now - _memberSince >= Patience;
+        // Late gossip explains only an oldest member that this node has known too, or that has left just before its join.
+        var hasSeenAll = _hasFounded || now - _memberSince >= Patience;
+        var isForeign = other is not null && hasSeenAll && !_seenAt.ContainsKey(other);
         return isForeign || now - _outnumberedSince >= Patience;
     }
 

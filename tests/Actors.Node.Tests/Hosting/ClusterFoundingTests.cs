@@ -117,6 +117,22 @@ public sealed class ClusterFoundingTests
         Assert.Equal(leavesAt, first);
     }
 
+    [Fact]
+    public void A_founder_leaves_at_once_when_the_others_are_in_another_cluster()
+    {
+        NodeId[] nodes = [new("n1"), new("n2"), new("n3")];
+        var (founding, now) = (new ClusterFounding(nodes[0], nodes, isNew: true, TimeSpan.Zero, World.Silence), World.Silence);
+        founding.Ask("", now);
+        Assert.Equal(JoinStep.Found, founding.Next("", now));
+
+        founding.See(["own"], now);
+        founding.Hear(new JoinAnswer(nodes[1], now, "theirs", IsVote: false));
+        Assert.Equal(JoinStep.Wait, founding.Next("own", now));
+        founding.Hear(new JoinAnswer(nodes[2], now, "theirs", IsVote: false));
+
+        Assert.Equal(JoinStep.Leave, founding.Next("own", now));
+    }
+
     /// <summary>Nodes in virtual time with a simple model of Akka.Cluster: a node without a cluster joins that of another node.</summary>
     private sealed class World
     {

@@ -28,7 +28,7 @@ internal sealed partial class Greeter
     /// <remarks>The first start needs the initial nodes, and its restore may need all nodes, before there are any contracts.</remarks>
     private bool AwaitsContracts => _parts.Client.Gate is { IsOpen: false }
         && _local.Copy.Node(_node.Id) is null or { State: NodeState.Removed }
-        && !_local.Identity!.Founders.Contains(_node.Id) && !_local.MayAwaitRestore;
+        && !_local.Identity!.Founders.Contains(_node.Id) && _local is not { IsCurrent: true, MayAwaitRestore: true };
 
     private void Enter()
     {

@@ -271,6 +271,10 @@ public sealed class ContractClusterTests : IAsyncLifetime
         await Eventually.TrueAsync("the restore is done", async () =>
             (await MixedCluster.HealthAsync(restored, "replication")).Status is HealthStatus.Healthy);
         await UseAsync(restored, second, times: 2);
+        var late = await Cluster.StartLateNodeAsync(Restoring(Renamed));
+        await RequireRefusedAsync(late, RenamedEvent);
+        await Cluster.StopAsync(late);
+        Assert.Single(IHostedNode.Of(restored.System).Node.Metadata.Nodes);
         await Cluster.StopAsync(restored);
 
         var other = await Cluster.StartDevelopmentNodeAsync(Declare(Renamed));

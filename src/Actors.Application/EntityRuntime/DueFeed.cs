@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Members;
@@ -18,6 +19,7 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(1);
 
     private volatile byte[] _cursor = [];
+    private byte[] _oldBacklogEnd = [];     // what has waited for this feed's start may be too much to read
 
     public static string RoleOf(DueKind kind, string name) =>
         (kind is DueKind.Inbox ? ErasureRoles.EntityPrefix : "actors-effects-") + Uri.EscapeDataString(name);
@@ -45,15 +47,12 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
     private async Task FollowAsync(JournalNews.Listener news, CancellationToken stop)
     {
         var running = new DueWindow(DueWindow.DefaultPlaces);
-        var start = DueList.CursorAfter(await journal.Events.PresentAsync().ConfigureAwait(false));
         while (!stop.IsCancellationRequested)
         {
             var change = news.NextAsync();
             if (!await TryCatchUpAsync(running, stop).ConfigureAwait(false))
             {
-                // The backlog may never leave its places. What is older than this pass may be too much to read.
-                running = new DueWindow(DueWindow.DefaultPlaces);
-                _cursor = start.AsSpan().SequenceCompareTo(_cursor) > 0 ? start : _cursor;
+                running = new DueWindow(DueWindow.DefaultPlaces);       // the backlog may never leave its places
                 await StartAsync(await SkipToNewestAsync().ConfigureAwait(false), running, stop).ConfigureAwait(false);
             }
 
@@ -64,22 +63,23 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
     /// <summary>Starts all work after the cursor. False when that takes longer than <see cref="MaxLag"/>.</summary>
     private async Task<bool> TryCatchUpAsync(DueWindow running, CancellationToken stop)
     {
-        using var lag = new CancellationTokenSource(MaxLag);
+        var since = Stopwatch.GetTimestamp();
         while (true)
         {
             var page = await journal.ReadDueAsync(list, _cursor).ConfigureAwait(false);
+            if (page.HasMore && _cursor is [])
+                _oldBacklogEnd = DueList.CursorAfter(await journal.Events.PresentAsync().ConfigureAwait(false));
             foreach (var entity in page.Items)
             {
-                await running.WaitForPlaceAsync(lag.Token).ConfigureAwait(false);
-                stop.ThrowIfCancellationRequested();
-                if (lag.IsCancellationRequested)
+                if (!await running.HasPlaceWithinAsync(MaxLag - Stopwatch.GetElapsedTime(since)).ConfigureAwait(false))
                     return false;
+                stop.ThrowIfCancellationRequested();
                 running.Add(work(journal, entity.Id, stop), stop);
                 _cursor = entity.Cursor;
             }
 
-            if (!page.HasMore)
-                return true;
+            if (!page.HasMore || Stopwatch.GetElapsedTime(since) > MaxLag)
+                return !page.HasMore;
         }
     }
 
@@ -87,6 +87,8 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
     private async Task<List<DueEntity>> SkipToNewestAsync()
     {
         List<DueEntity> newest = [];
+        if (_oldBacklogEnd.AsSpan().SequenceCompareTo(_cursor) > 0)
+            _cursor = _oldBacklogEnd;
         while (true)
         {
             var page = await journal.ReadDueAsync(list, _cursor).ConfigureAwait(false);
@@ -120,7 +122,7 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
     {
         foreach (var entity in entities)
         {
-            await running.WaitForPlaceAsync(stop).ConfigureAwait(false);
+            await running.WaitForPlaceAsync().ConfigureAwait(false);
             stop.ThrowIfCancellationRequested();
             running.Add(work(journal, entity.Id, stop), stop);
         }

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Actors.EntityRuntime;
 
 /// <summary>Limits the running work of a <see cref="DueFeed"/> or of senders, so that they start no more than the nodes finish.</summary>
@@ -16,6 +18,8 @@ internal sealed class DueWindow(int places)
     {
         var ended = QuietlyAsync(work);
         Add(ended, QuietlyAsync(ended.WaitAsync(SlowWork, stop)));
+
+        static async Task QuietlyAsync(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <param name="ended">Completes with the work, and never fails.</param>
@@ -24,14 +28,25 @@ internal sealed class DueWindow(int places)
 
     public bool HasPlace() => _running.Count < places || FreePlaces();
 
-    /// <summary>Also ends, without an exception, when <paramref name="giveUp"/> is cancelled.</summary>
-    public async ValueTask WaitForPlaceAsync(CancellationToken giveUp = default)
+    public async ValueTask WaitForPlaceAsync()
     {
-        while (!giveUp.IsCancellationRequested && !HasPlace())
-            await QuietlyAsync(Task.WhenAny(_running.Select(work => work.Leaves)).WaitAsync(giveUp)).ConfigureAwait(false);
+        while (!HasPlace())
+            await Task.WhenAny(_running.Select(work => work.Leaves)).ConfigureAwait(false);
     }
 
-    private static async Task QuietlyAsync(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    public async ValueTask<bool> HasPlaceWithinAsync(TimeSpan limit)
+    {
+        for (var since = Stopwatch.GetTimestamp(); !HasPlace();)
+        {
+            var left = limit - Stopwatch.GetElapsedTime(since);
+            if (left < TimeSpan.FromMilliseconds(1))        // a shorter timer would not wait
+                return false;
+            Task anyLeaves = Task.WhenAny(_running.Select(work => work.Leaves)).WaitAsync(left);
+            await anyLeaves.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return true;
+    }
 
     private bool FreePlaces()
     {

@@ -41,9 +41,14 @@ public sealed class EntityProjectionTests : NotebookTest
         var before = DateTimeOffset.UtcNow;
 
         await App.Get<Entities<Archive>>()["x"].Ask(new Script("record foreign"));
-        using (CallerContext.Of("user", "eve").Enter())
-            await RunAsync("record a; erase", "a|b");
-        await Book("a|b").WaitForProjectionAsync("typed", DiaryApp.Patience);
+
+        // A projection that has not begun yet would get only the mark.
+        foreach (var step in new[] { "record a", "erase" })
+        {
+            using (CallerContext.Of("user", "eve").Enter())
+                await RunAsync(step, "a|b");
+            await Book("a|b").WaitForProjectionAsync("typed", DiaryApp.Patience);
+        }
 
         Assert.Equal(["a|b 1 a", "a|b 2 erased"], Typed);
         Assert.Equal(["eve", null], Knobs.Seen.OfType<ProjectedEvent>().Take(2).Select(change => change.Context["user"]));

@@ -144,10 +144,10 @@ internal static class Program
         var seconds = Number("--seconds", "Length of each of their measurements in seconds", 10);
         var warmup = WarmupOption();
         var outstanding = Number("--outstanding", "Requests in flight for the rates", 64);
-        var strikes = Number("--strikes", "The number of strikes of each kind", 10);
+        var strikes = Number("--times", "How often each fault happens", 10);
         var restarts = Number("--restarts", "The number of rolling restarts", 1);
         var settle = Number("--settle", "The longest wait until the nodes have their usual time-outs, in seconds", 45, least: 0);
-        var minutes = Number("--minutes", "A system begins no further strike or restart after this many minutes of them", 60);
+        var minutes = Number("--minutes", "A system begins no further fault or restart after this many minutes of them", 60);
         var orleans = new Option<string?>("--orleans") { Description = "A clone of dotnet/orleans, which has the SQL scripts of Orleans" };
         var logs = new Option<string>("--logs")
         {

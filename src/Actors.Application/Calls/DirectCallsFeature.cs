@@ -25,6 +25,8 @@ internal sealed class DirectCallsFeature(IEnumerable<string> entities) : NodeFea
 
     public UnroutedCalls Unrouted { get; } = new(UnroutedCalls.DefaultMaxBytes);
 
+    public NodeAdmission Admission { get; } = new();
+
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Replication, Start)];
 
     public override IEnumerable<AkkaUse> AkkaUses => [MailboxAccess.Use, DirectSends.Use, HeldMessages.Use, ShardHomeTable.Use];

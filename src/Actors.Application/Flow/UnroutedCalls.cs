@@ -7,24 +7,13 @@ namespace Actors.Flow;
 /// <remarks>They wait in the mailbox of a region, when the application asks more quickly than that can route.</remarks>
 internal sealed class UnroutedCalls(long maxBytes)
 {
-    public const string WhyFull = "too many calls of this node wait for their shard or a thread: send fewer at a time";
-
-    /// <summary>A call of a local entity takes no credit. It waits in the thread pool, and so does its reply.</summary>
-    private const int BytesPerWorkItem = 32 << 10;
+    public const string WhyFull = "too many calls of this node wait for their shard, a thread or a reply: send fewer at a time";
 
     private long _bytes;
-    private int _calls;
-    private volatile bool _isPoolFull;
 
     public static long DefaultMaxBytes { get; } = Math.Max(MemoryBudget.Available / 16, 16 << 20);
 
-    public bool IsFull()
-    {
-        // The length of the pool's queue is slow to read. A lost increment does no harm.
-        if (_isPoolFull || ++_calls % 16 == 0)
-            _isPoolFull = BytesPerWorkItem * ThreadPool.PendingWorkItemCount > maxBytes;
-        return _isPoolFull || Volatile.Read(ref _bytes) > maxBytes;
-    }
+    public bool IsFull() => Volatile.Read(ref _bytes) > maxBytes;
 
     public void Add(IOpenCall call, int requestBytes)
     {

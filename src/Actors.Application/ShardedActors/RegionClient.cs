@@ -117,7 +117,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
             if (timeout != Timeout.InfiniteTimeSpan)
                 ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
             var unrouted = _direct is { Peers: not null } && !IsInEntity ? _direct.Unrouted : null;
-            if (unrouted?.IsFull() is true)
+            if (unrouted is not null && (unrouted.IsFull() || !_direct!.Admission.Admits(Calls.Count, Calls.Failed)))
                 return Task.FromException<TReply>(Overload());
             var isOrdinary = _durable is null && Gateway is null;       // a gateway says which kind it has
             var call = isOrdinary ? OrdinaryCall<TReply>(id, request, mode) : DurableCall<TReply>(id, request, mode);

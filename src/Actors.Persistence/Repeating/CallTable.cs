@@ -41,6 +41,7 @@ internal sealed class CallTable : MinimalActorRef, IExtension
     private long _lastNumber = Random.Shared.NextInt64(long.MaxValue / 2);      // a reply to an earlier process finds no call
     private int _count;
     private int _answered;
+    private long _failed;
     private bool _isTimerSet;
 
     private CallTable(ExtendedActorSystem system)
@@ -63,6 +64,9 @@ internal sealed class CallTable : MinimalActorRef, IExtension
 
     public int Count => _count;
 
+    /// <summary>How many calls have ended without a reply so far.</summary>
+    public long Failed => Volatile.Read(ref _failed);
+
     public static CallTable Of(ActorSystem system) => system.WithExtension<CallTable, Id>();
 
     public static ActorPath PathOf(Address node, long number) =>
@@ -80,13 +84,15 @@ internal sealed class CallTable : MinimalActorRef, IExtension
     }
 
     /// <summary>False when the call has ended before.</summary>
-    /// <param name="earnsBudget">True for a repeating call that the repeater has never had.</param>
-    public bool Remove(IOpenCall call, bool earnsBudget)
+    /// <param name="earnsBudget">True for a repeating call that the repeater has never had. A failure earns nothing.</param>
+    public bool Remove(IOpenCall call, bool isAnswered, bool earnsBudget)
     {
         if (!_open.TryRemove(call.Number, out _))
             return false;
         Interlocked.Decrement(ref _count);
-        if (earnsBudget)
+        if (!isAnswered)
+            Interlocked.Increment(ref _failed);
+        else if (earnsBudget)
             Interlocked.Increment(ref _answered);
         return true;
     }

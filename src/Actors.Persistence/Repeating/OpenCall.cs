@@ -216,7 +216,7 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
         _hasEnded = true;
         Interlocked.Exchange(ref _ticket, null)?.End();
         _cancellation.Unregister();
-        return _table.Remove(this, earnsBudget: isAnswered && Repeats && !_isWithRepeater);
+        return _table.Remove(this, isAnswered, earnsBudget: Repeats && !_isWithRepeater);
     }
 
     // A repetition that is sent after a refusal could count, although the caller hears that nothing was applied.

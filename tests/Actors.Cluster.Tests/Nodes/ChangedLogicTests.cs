@@ -4,6 +4,7 @@ using System.Text.Json;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Three processes of <see cref="TillProgram"/> go from release to release. Their customers repeat no request.</summary>
+[Collection(nameof(Undisturbed))]
 public sealed class ChangedLogicTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly int[] Nodes = [1, 2, 3];

@@ -27,7 +27,20 @@ internal static partial class Linux
 
     /// <summary>The processes that a process has started.</summary>
     public static int[] ChildrenOf(int pid) =>
-        [.. Directory.GetDirectories($"/proc/{pid}/task").SelectMany(thread => File.ReadAllText(Path.Combine(thread, "children")).Split(' ', StringSplitOptions.RemoveEmptyEntries)).Select(child => int.Parse(child, CultureInfo.InvariantCulture))];
+        [.. Directory.GetDirectories($"/proc/{pid}/task").SelectMany(ChildrenOfThread)
+            .Select(child => int.Parse(child, CultureInfo.InvariantCulture))];
+
+    private static string[] ChildrenOfThread(string folder)
+    {
+        try
+        {
+            return File.ReadAllText(Path.Combine(folder, "children")).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        }
+        catch (IOException) when (!Directory.Exists(folder))
+        {
+            return [];      // the thread has ended, and another one has its children now
+        }
+    }
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     private static partial int Kill(int pid, int signal);

@@ -1,5 +1,6 @@
 using Actors.Clustering;
 using Actors.Membership;
+using Actors.Replication.Operations;
 
 namespace Actors.TestKit;
 
@@ -23,7 +24,7 @@ internal abstract class WholeNodeSwarm(SimCluster cluster)
         SynchronizationContext.SetSynchronizationContext(null);
         try
         {
-            story();
+            Play(story);
             return SwarmRun.Of(_simulation, Answers, null, plan);
         }
         catch (SimulationFailedException failure)
@@ -33,6 +34,19 @@ internal abstract class WholeNodeSwarm(SimCluster cluster)
         finally
         {
             SynchronizationContext.SetSynchronizationContext(context);
+        }
+    }
+
+    /// <summary>A refusal that the story does not expect fails only its seed. As an exception, it would end the whole sweep.</summary>
+    private void Play(Action story)
+    {
+        try
+        {
+            story();
+        }
+        catch (OperationFailedException refusal)
+        {
+            _simulation.Fail("No Unexpected Refusal", $"{refusal}");
         }
     }
 

@@ -1,6 +1,7 @@
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.Operations;
 using Actors.Sharding;
 
 namespace Actors.TestKit;
@@ -82,9 +83,11 @@ internal sealed class RegionVerdict
             var isBlocked = HasLostNodes && map.Groups.Any(group => IsStuck(group.Group));
             if (map.IsClosed(region) ? !map.HasShardIn(region) || isBlocked : map.HasShardIn(region))
                 continue;
-            if (map.IsClosed(region) || (CountIn(region) >= 2 && !isBlocked))
+            var couldBegin = CountIn(region) >= 2 && !isBlocked;
+            var holder = map.HolderOf(region);
+            if (map.IsClosed(region) || (couldBegin && !IsStuck(holder)))
                 return $"region {region} waits: {string.Join("; ", _report.Troubles.Select(trouble => trouble.Line))}";
-            if (Unnamed(keyspace, $"region {region} ") is { } unnamed)
+            if (Unnamed(keyspace, couldBegin ? $"shard {holder} has a leader" : $"region {region} ") is { } unnamed)
                 return unnamed;
         }
 
@@ -93,8 +96,20 @@ internal sealed class RegionVerdict
 
     private string? FlawOfDecommissions() =>
         _cluster.Root.Draining is [var node, ..] && !HasLostNodes && _report.Troubles.All(each => each.Kind is not TroubleKind.Decommission)
-            ? $"{node} waits: {string.Join("; ", _cluster.Await(_node.Admin.GetDecommissionAsync(node)).Waiting)}"
+            ? $"{node} waits: {WhyWaits(node)}"
             : null;
+
+    private string WhyWaits(NodeId leaving)
+    {
+        try
+        {
+            return string.Join("; ", _cluster.Await(_node.Admin.GetDecommissionAsync(leaving)).Waiting);
+        }
+        catch (OperationFailedException refusal)
+        {
+            return refusal.Message;     // just after the last fault, the root may have no primary yet
+        }
+    }
 
     private string? Unnamed(KeyspaceSettings keyspace, string words)
     {

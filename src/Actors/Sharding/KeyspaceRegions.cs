@@ -58,7 +58,8 @@ internal sealed class KeyspaceRegions(KeyspaceSettings settings, ShardMap? map, 
         if (home.Length == 0 || NodesOf(settings, home) is not [_, ..] nodes)
             return null;
         return Shortage(settings, home) ?? $"region {home} has no shard of keyspace '{settings.Name}' yet: "
-            + $"it gets one when balancing is on, and {settings.NodesNeededIn(home)} of {string.Join(", ", nodes)} are up";
+            + $"it gets one when balancing is on, shard {map.HolderOf(home)} has a leader, "
+            + $"and {settings.NodesNeededIn(home)} of {string.Join(", ", nodes)} are up";
     }
 
     private string TooFewRegions()

@@ -144,7 +144,10 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
 
     /// <summary>True when a region without a shard can get one now from the shard that has its places.</summary>
     public bool CanExtend(string home, Func<GroupId, bool> hasLeader) =>
-        Shards[Find(Order.HomeOf(home))].Group is var holder && hasLeader(holder) && !IsMoving(holder) && !IsArriving(home);
+        HolderOf(home) is var holder && hasLeader(holder) && !IsMoving(holder) && !IsArriving(home);
+
+    /// <summary>The shard that has the first places of a region. A region without a shard gets its first one from it.</summary>
+    public GroupId HolderOf(string home) => Shards[Find(Order.HomeOf(home))].Group;
 
     // ---- Earlier versions ----
 

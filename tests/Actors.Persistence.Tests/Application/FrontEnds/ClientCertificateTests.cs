@@ -26,11 +26,14 @@ public sealed class ClientCertificateTests : FrontEndTest
         await ServedAsync(client);
         var topic = client.Get<Topic<Jotted>>();
         using var limit = new CancellationTokenSource(DiaryApp.Patience);
+        var early = topic.ListenAsync(limit.Token);
+        await topic.PublishAsync(new Jotted("early"));
+        await early.FirstAsync();       // a gap, if the message came before the client's first fetch
         var heard = topic.ListenAsync(limit.Token);
 
         await topic.PublishAsync(new Jotted("news"));
 
-        Assert.Equal("news", (await heard.FirstAsync(item => !item.IsGap)).Message?.Text);
+        Assert.Equal("news", (await heard.FirstAsync()).Message?.Text);
         Assert.Equal(["a"], (await client.Get<Entities<IBook>>()["ann"].Ask(new Script("record a"))).Lines);
         Assert.Contains("only for calls and topics", (await client.Get<IReplication>().KeyValue("any").GetAsync("key")).Error);
     }

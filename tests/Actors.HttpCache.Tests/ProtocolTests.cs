@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Security.Cryptography;
+using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
@@ -97,6 +99,20 @@ public sealed class ProtocolTests
         await using var site = await Site.StartAsync(Site.Text("answer", "no-store"));
         using var response = await site.Client.PostAsync("/service/method", new StringContent("call", null, type));
         Assert.Equal(status, response.StatusCode);
+    }
+
+    [Fact, Gate]
+    public async Task An_origin_that_fails_before_the_body_of_a_grpc_call_has_come_gives_502()
+    {
+        await using var site = await Site.StartAsync(Site.Text("answer", "no-store"));
+        using var client = new TcpClient();
+        await client.ConnectAsync(site.Client.BaseAddress!.Host, site.Client.BaseAddress.Port);
+
+        var head = "POST /service/method HTTP/1.1\r\nHost: site\r\nContent-Type: application/grpc\r\nContent-Length: 4\r\n\r\n";
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(head));
+
+        using var answer = new StreamReader(client.GetStream());
+        Assert.Equal("HTTP/1.1 502 Bad Gateway", await answer.ReadLineAsync());
     }
 
     [Fact, Gate]

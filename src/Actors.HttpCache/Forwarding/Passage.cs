@@ -19,6 +19,8 @@ internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, HttpCa
         var (cause, response) = (context.Features.Get<IForwarderErrorFeature>()?.Exception, context.Response);
         if (error is ForwarderError.RequestBodyClient && !response.HasStarted && RefusalIn(cause) is { } refusal)
             response.StatusCode = refusal.StatusCode;
+        else if (error is ForwarderError.RequestBodyClient && IsEndedByOrigin(context, cause))
+            (error, response.StatusCode) = (ForwarderError.Request, StatusCodes.Status502BadGateway);
         if (error is ForwarderError.Request or ForwarderError.RequestTimedOut or ForwarderError.ResponseHeaders
             or ForwarderError.ResponseBodyDestination)
             fetcher.Report(context.Request.Method, cause);
@@ -99,6 +101,12 @@ internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, HttpCa
             await encoder.FlushAsync(cancellation);
         }
     }
+
+    /// <summary>A failed HTTP/2 connection cancels the reading of the client's body, and YARP then blames the client.</summary>
+    private static bool IsEndedByOrigin(HttpContext context, Exception? cause) =>
+        context.Response is { HasStarted: false, StatusCode: StatusCodes.Status400BadRequest }
+        && !context.RequestAborted.IsCancellationRequested
+        && cause?.InnerException is OperationCanceledException;
 
     /// <summary>Why the server has refused the client's body, for example as too large.</summary>
     private static BadHttpRequestException? RefusalIn(Exception? error) =>

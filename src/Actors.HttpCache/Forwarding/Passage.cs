@@ -18,9 +18,15 @@ internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, HttpCa
         var error = await ForwardAsync(context);
         var (cause, response) = (context.Features.Get<IForwarderErrorFeature>()?.Exception, context.Response);
         if (error is ForwarderError.RequestBodyClient && !response.HasStarted && RefusalIn(cause) is { } refusal)
+        {
             response.StatusCode = refusal.StatusCode;
+        }
         else if (error is ForwarderError.RequestBodyClient && IsEndedByOrigin(context, cause))
-            (error, response.StatusCode) = (ForwarderError.Request, StatusCodes.Status502BadGateway);
+        {
+            error = ForwarderError.Request;
+            response.StatusCode = StatusCodes.Status502BadGateway;
+        }
+
         if (error is ForwarderError.Request or ForwarderError.RequestTimedOut or ForwarderError.ResponseHeaders
             or ForwarderError.ResponseBodyDestination)
             fetcher.Report(context.Request.Method, cause);

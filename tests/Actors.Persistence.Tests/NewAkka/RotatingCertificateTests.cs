@@ -17,6 +17,9 @@ public sealed class RotatingCertificateTests : IDisposable
 {
     private const string Password = "secret";
 
+    // The first handshake of a process compiles much code. On a busy machine, it can exceed the node's default of 5 s.
+    private const string PatientTls = "akka.remote.dot-netty.tcp { enable-ssl = on, connection-timeout = 60 s }";
+
     private readonly string _folder = Directory.CreateTempSubdirectory("actors-rotation-").FullName;
     private readonly int[] _ports = Ports.Free(2);
     private readonly X509Certificate2 _first = Issue("first", daysAgo: 2);
@@ -98,7 +101,7 @@ public sealed class RotatingCertificateTests : IDisposable
         {
             all.BufferedTransport = isBuffered;
             all.DirectCalls = isBuffered;
-            all.ConfigureAkka(akka => tls(akka.AddHocon("akka.remote.dot-netty.tcp.enable-ssl = on", HoconAddMode.Prepend)));
+            all.ConfigureAkka(akka => tls(akka.AddHocon(PatientTls, HoconAddMode.Prepend)));
         }));
 
     private async Task<string[]> ShownEverywhereAsync(DiaryApp node) =>
@@ -117,7 +120,7 @@ public sealed class RotatingCertificateTests : IDisposable
         using var peer = new TcpListener(IPAddress.Loopback, 0);
         peer.Start();
         var address = node.System.Provider.DefaultAddress.WithPort(((IPEndPoint)peer.LocalEndpoint).Port);
-        node.System.ActorSelection(new RootActorPath(address) / "user").Tell(new Identify(null));
+        node.System.ActorSelection(new RootActorPath(address) / "user").Tell(new Identify(null), node.System.DeadLetters);
         using var client = await peer.AcceptTcpClientAsync();
         await using var secured = new SslStream(client.GetStream(), leaveInnerStreamOpen: false, IsIssuedHere);
         await secured.AuthenticateAsServerAsync(_first, clientCertificateRequired: true, checkCertificateRevocation: false);

@@ -2,6 +2,7 @@
 import base64
 import json
 import os
+import re
 import shutil
 import ssl
 import subprocess
@@ -300,7 +301,7 @@ def rendered():
 def apply_manifests(release, text, image, replicas):
     """Changes only the image, the size, and what one small machine needs."""
     text = text.replace("replicas: 3", f"replicas: {replicas}").replace("cpu: 500m", "cpu: 50m")
-    text = text.replace("actors-node:0.4.0", image).replace("topologyKey: kubernetes.io/hostname", "topologyKey: none")
+    text = re.sub(r"actors-node:[\d.]+", image, text).replace("topologyKey: kubernetes.io/hostname", "topologyKey: none")
     release.kubectl("apply", "--validate=strict", "-f", "-", input=text)
     release.kubectl("rollout", "status", "statefulset/store", "--timeout=5m")
 

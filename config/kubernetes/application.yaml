@@ -44,7 +44,7 @@ spec:
       securityContext: { runAsNonRoot: true, runAsUser: 1654, fsGroup: 1654, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: carts
-          image: actors-carts:0.4.0
+          image: actors-carts:0.5.0
           args: [--pod, /mnt/config/carts.conf]
           env: [{ name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }]
           ports: [{ containerPort: 4053 }, { containerPort: 8080 }]

@@ -66,7 +66,7 @@ spec:
             - { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: store } } }
       containers:
         - name: node
-          image: actors-node:0.4.0
+          image: actors-node:0.5.0
           args: [node, --config, /mnt/config/node.conf]
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }

@@ -25,7 +25,7 @@ jobs:
     timeout-minutes: 60
     # The gate installs Debian's packages, mounts disks and makes network namespaces. An init removes the processes that tests have killed.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
@@ -52,7 +52,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5

@@ -12,6 +12,9 @@ internal static class SourceTree
     /// <summary>As everything else beside these tests was built: <c>Debug</c> or <c>Release</c>.</summary>
     public static string Configuration { get; } = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
 
+    /// <summary>The target framework of all projects, as their output folders and packages name it.</summary>
+    public static string Framework { get; } = new DirectoryInfo(AppContext.BaseDirectory).Name;
+
     /// <summary>In the gate, it fails in a step that a change of <c>Actors.Application</c> would not repeat.</summary>
     public static void RequireApplicationCode() => Assert.True(File.Exists(ManualPage.FileOf("src/Actors.Application/ActorsBuilder.cs")));
 

@@ -89,6 +89,7 @@ public partial class JoiningTests(ITestOutputHelper output)
     [InlineData(ReleasedCommit.Fourth)]
     [InlineData(ReleasedCommit.Fifth)]
     [InlineData(ReleasedCommit.Sixth)]
+    [InlineData(ReleasedCommit.Seventh)]
     public async Task In_a_rolling_upgrade_each_node_joins_the_running_ones(string release)
     {
         var released = await ReleasedCommit.BuildAsync(release);

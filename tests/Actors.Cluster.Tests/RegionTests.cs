@@ -25,7 +25,7 @@ public sealed class RegionTests(ITestOutputHelper output)
     }
 
     [LongFact]
-    public Task A_cluster_that_the_last_release_left_stuck_heals_by_the_upgrade_and_its_region_can_be_closed() =>
+    public Task A_cluster_that_0_4_0_left_stuck_heals_by_the_upgrade_and_its_region_can_be_closed() =>
         SeededCluster.WithAsync(output, "actors.keyspaces { orders.shards = 1, users { home = key, shards = 1 } }", async cluster =>
         {
             var released = await ReleasedCommit.BuildAsync(ReleasedCommit.Sixth);

@@ -23,6 +23,8 @@ public sealed partial class SnippetTests
         Actors Actors.Carts Actors.Hosting Actors.Hosting.Configuration Actors.Membership Actors.Persistence Actors.Replication Actors.Replication.KeyValue Actors.Typed
         """;
 
+    private const string ForProjections = "Actors.Persistence.Projections Akka.Persistence Npgsql System.Data.Common";
+
     /// <summary>The names that the text around the snippets introduces.</summary>
     private const string Given = """
         partial class Program
@@ -85,8 +87,7 @@ public sealed partial class SnippetTests
         "Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Akka.Persistence "
         + "Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
     [InlineData("docs/develop/personal-data.md", "Microsoft.AspNetCore.Builder")]
-    [InlineData(
-        "docs/develop/projections.md", "Actors.Persistence.Projections Akka.Persistence Npgsql System.Data.Common", Given + GivenOrder)]
+    [InlineData("docs/develop/projections.md", ForProjections, Given + GivenOrder)]
     [InlineData("docs/develop/simulator.md", "Actors.Simulator Actors.TestKit Xunit")]
     [InlineData(
         "docs/develop/state-machines.md", "Actors.Replication.Operations Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Xunit")]
@@ -134,10 +135,12 @@ public sealed partial class SnippetTests
         RequireNoWarning("8a3f2af", page, ownNamespace, given);
 
     [LongTheory]
-    [InlineData("docs/develop/entities.md", "Xunit")]
-    [InlineData("docs/develop/projections.md", "Actors.Persistence.Projections Akka.Persistence Npgsql System.Data.Common")]
-    public void The_entities_and_projections_of_the_last_release_compile_without_a_warning(string page, string ownNamespace) =>
-        RequireNoWarning("da6a42f0", page, ownNamespace, Given);
+    [InlineData("da6a42f0", "docs/develop/entities.md", "Xunit")]
+    [InlineData("da6a42f0", "docs/develop/projections.md", ForProjections)]
+    [InlineData("10fde535", "docs/develop/entities.md", "Xunit")]
+    [InlineData("10fde535", "docs/develop/projections.md", ForProjections, Given + GivenOrder)]
+    public void The_entities_and_projections_of_a_release_compile_without_a_warning(
+        string commit, string page, string ownNamespace, string given = Given) => RequireNoWarning(commit, page, ownNamespace, given);
 
     private static void RequireNoWarning(string commit, string page, string ownNamespace, string given)
     {

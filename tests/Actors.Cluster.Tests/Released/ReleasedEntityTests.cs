@@ -2,11 +2,11 @@ using static Actors.Cluster.Tests.ExpectedJson;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>The bank of release 0.4.0 runs on the libraries of that release, and gets the current ones node by node.</summary>
+/// <summary>The bank of release 0.4.0 runs on the libraries of a release, and gets the current ones node by node.</summary>
 [Collection(nameof(Undisturbed))]
 public sealed class ReleasedEntityTests(ITestOutputHelper output) : IDisposable
 {
-    private const int ReleasedLevel = 8;
+    private const int CurrentLevel = 9;
 
     /// <summary>So each wallet gets a snapshot from both versions.</summary>
     private const int Credits = 40;
@@ -18,10 +18,12 @@ public sealed class ReleasedEntityTests(ITestOutputHelper output) : IDisposable
     private readonly EntityBankBuild _current = new();
     private readonly List<(WalletRequest Request, string Token, string Answer)> _answered = [];
 
-    [LongFact]
-    public async Task A_rolling_upgrade_keeps_the_events_receipts_and_messages_of_entities()
+    [LongTheory]
+    [InlineData(ReleasedCommit.Sixth, 8)]
+    [InlineData(ReleasedCommit.Seventh, 9)]
+    public async Task A_rolling_upgrade_keeps_the_events_receipts_and_messages_of_entities(string release, int releasedLevel)
     {
-        await _released.CompileAsync(await ReleasedCommit.BuildBankAsync(ReleasedCommit.Sixth));
+        await _released.CompileAsync(await ReleasedCommit.BuildBankAsync(release));
         await _current.InitializeAsync();
         using var bank = new ReleasedBank(_released.CommandLine, _scratch.Path, count: 3, settings: "", output);
         await WorkAsync(bank);
@@ -31,11 +33,11 @@ public sealed class ReleasedEntityTests(ITestOutputHelper output) : IDisposable
         {
             bank.Restart(node, build.CommandLine);
             await WorkAsync(bank);
-            Assert.Equal([ReleasedLevel, ReleasedLevel], await bank.LevelsAsync());
+            Assert.Equal([releasedLevel, releasedLevel], await bank.LevelsAsync());
         }
 
         bank.Restart(node: 2, _current.CommandLine);
-        await BecomesAsync("[true, true]", async () => (await bank.LevelsAsync()).Select(level => level > ReleasedLevel));
+        await BecomesAsync($"[{CurrentLevel}, {CurrentLevel}]", bank.LevelsAsync);
         await WorkAsync(bank);
         await bank.RequireAgreementAsync(ReleasedBank.Groups);
     }

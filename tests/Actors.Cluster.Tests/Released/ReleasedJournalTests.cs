@@ -38,6 +38,7 @@ public sealed class ReleasedJournalTests(ITestOutputHelper output) : IDisposable
     [InlineData(ReleasedCommit.Fourth)]
     [InlineData(ReleasedCommit.Fifth)]
     [InlineData(ReleasedCommit.Sixth)]
+    [InlineData(ReleasedCommit.Seventh)]
     public async Task A_rolling_upgrade_keeps_every_confirmed_event(string release)
     {
         var items = new List<string>();

@@ -18,6 +18,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
     [InlineData(ReleasedCommit.Fourth)]
     [InlineData(ReleasedCommit.Fifth)]
     [InlineData(ReleasedCommit.Sixth)]
+    [InlineData(ReleasedCommit.Seventh)]
     public async Task A_keyspace_is_split_during_a_rolling_upgrade_and_loses_nothing(string release) => await RealCluster.WithAsync(
         output,
         async cluster =>
@@ -62,7 +63,9 @@ public class RollingUpgradeTests(ITestOutputHelper output)
     [InlineData(ReleasedCommit.Fourth, 5)]
     [InlineData(ReleasedCommit.Fifth, 0)]
     [InlineData(ReleasedCommit.Fifth, 5)]
+    [InlineData(ReleasedCommit.Sixth, 0)]
     [InlineData(ReleasedCommit.Sixth, 5)]
+    [InlineData(ReleasedCommit.Seventh, 5)]
     public async Task A_rolling_upgrade_under_load_loses_nothing_and_applies_nothing_twice(string release, int links)
     {
         var released = await ReleasedCommit.BuildAsync(release);

@@ -9,17 +9,25 @@ internal class ArchivedApplication : IDisposable
 {
     private readonly ITestOutputHelper _output;
     private readonly List<(LoggedProcess Process, HttpNode Web)> _nodes = [];
-    private readonly HttpNode _api;
 
-    /// <param name="folder">The unpacked archive.</param>
-    /// <param name="data">The folder in the archive that has the data of each node, and the backups.</param>
+    /// <summary>For nodes with the same settings.</summary>
     public ArchivedApplication(
         IReadOnlyList<string> program, string folder, string data, string[] names, string settings, ITestOutputHelper output,
         WallClock? clock = null, params (string Name, string Value)[] variables)
+        : this(program, folder, data, names, _ => settings, output, clock, variables)
+    {
+    }
+
+    /// <param name="folder">The unpacked archive.</param>
+    /// <param name="data">The folder in the archive that has the data of each node, and the backups.</param>
+    /// <param name="settingsOf">Returns the settings for the name of a node.</param>
+    public ArchivedApplication(
+        IReadOnlyList<string> program, string folder, string data, string[] names, Func<string, string> settingsOf,
+        ITestOutputHelper output, WallClock? clock = null, params (string Name, string Value)[] variables)
     {
         _output = output;
         var (ports, apiPorts, webPorts) = (Ports.Free(names.Length), Ports.Free(names.Length), Ports.Free(names.Length));
-        _api = new HttpNode($"http://127.0.0.1:{apiPorts[0]}/v1/", null);
+        Api = new HttpNode($"http://127.0.0.1:{apiPorts[0]}/v1/", null);
         foreach (var (i, name) in names.Index())
         {
             var file = Path.Combine(folder, $"{name}.conf");
@@ -29,7 +37,7 @@ internal class ArchivedApplication : IDisposable
                   seeds = {{JsonSerializer.Serialize(ports.Select(port => $"127.0.0.1:{port}"))}}
                   initial-nodes = {{JsonSerializer.Serialize(names)}}
                   data-directory = {{data}}/{{name}}, backup.to = {{data}}/backups
-                  {{settings}}
+                  {{settingsOf(name)}}
                 }
                 """);
             var web = new HttpNode($"http://127.0.0.1:{webPorts[i]}/", null);
@@ -50,6 +58,9 @@ internal class ArchivedApplication : IDisposable
     /// <summary>The application's own web server in each process.</summary>
     public IReadOnlyList<HttpNode> Servers => [.. _nodes.Select(node => node.Web)];
 
+    /// <summary>The API of the first node.</summary>
+    public HttpNode Api { get; }
+
     /// <summary>What the first process has written.</summary>
     public string Log => _nodes[0].Process.Log;
 
@@ -62,6 +73,9 @@ internal class ArchivedApplication : IDisposable
         process.Start();
     }
 
+    /// <summary>Waits for the end of a process, and returns its exit code.</summary>
+    public Task<int> EndAsync(int node) => _nodes[node].Process.EndAsync(TimeSpan.FromMinutes(3));
+
     public Task HealthyAsync() => Task.WhenAll(_nodes.Select(node => RealCluster.UntilAsync($"{node.Web.Url} is ready", async () =>
         await node.Web.SendAsync(HttpMethod.Get, "healthz") is { Status: 200 } answer ? answer : null)));
 
@@ -73,12 +87,12 @@ internal class ArchivedApplication : IDisposable
         SendAsync(Servers[0], method, path, body is null ? null : JsonSerializer.Serialize(body));
 
     /// <summary>Waits until the node's API is ready too.</summary>
-    public Task ApiReadyAsync() => RealCluster.UntilAsync($"{_api.Url} is ready", async () =>
-        await _api.SendAsync(HttpMethod.Get, "../healthz/ready") is { Status: 200 } answer ? answer : null);
+    public Task ApiReadyAsync() => RealCluster.UntilAsync($"{Api.Url} is ready", async () =>
+        await Api.SendAsync(HttpMethod.Get, "../healthz/ready") is { Status: 200 } answer ? answer : null);
 
-    public async Task<JsonNode> ReadAsync(string path) => JsonNode.Parse(await SendAsync(_api, "GET", path))!;
+    public async Task<JsonNode> ReadAsync(string path) => JsonNode.Parse(await SendAsync(Api, "GET", path))!;
 
-    public Task<string> PostAsync(string path, string? body = null) => SendAsync(_api, "POST", path, body);
+    public Task<string> PostAsync(string path, string? body = null) => SendAsync(Api, "POST", path, body);
 
     /// <summary>The journal, as the archive of 0.3.0 has it.</summary>
     public async Task<Dictionary<string, object?>> JournalAsync()
@@ -128,7 +142,7 @@ internal class ArchivedApplication : IDisposable
 
     public void Dispose()
     {
-        _api.Dispose();
+        Api.Dispose();
         foreach (var (process, web) in _nodes)
         {
             process.Dispose();

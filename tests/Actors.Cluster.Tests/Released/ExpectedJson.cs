@@ -27,6 +27,16 @@ internal static class ExpectedJson
         _ => value.GetValueKind() is JsonValueKind.String ? Quoted((string)value!) : value.ToJsonString(),
     };
 
+    /// <summary>A copy with each fraction as its text, so that 1.50 differs from 1.5.</summary>
+    public static JsonNode? WithFractionsAsText(JsonNode? value) => value switch
+    {
+        null => null,
+        JsonObject members => new JsonObject(members.Select(member => KeyValuePair.Create(member.Key, WithFractionsAsText(member.Value)))),
+        JsonArray items => new JsonArray([.. items.Select(WithFractionsAsText)]),
+        _ when IsFraction(value) => value.ToJsonString(),
+        _ => value.DeepClone(),
+    };
+
     public static void RequireSame(JsonNode? expected, object? found)
     {
         var actual = JsonSerializer.SerializeToNode(found);
@@ -50,6 +60,9 @@ internal static class ExpectedJson
             Assert.Fail($"{e.Message}\nbut found {found}");
         }
     }
+
+    private static bool IsFraction(JsonNode value) =>
+        value.GetValueKind() is JsonValueKind.Number && value.ToJsonString().ContainsAny('.', 'e', 'E');
 
     private static string Quoted(string text) => $"\"{string.Concat(text.Select(Escaped))}\"";
 

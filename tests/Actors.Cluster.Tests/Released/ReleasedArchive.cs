@@ -21,6 +21,9 @@ internal static class ReleasedArchive
     /// <summary>The archive with entities, their backlog and their receipts, and with the backups of two timelines.</summary>
     public const string Sixth = $"data-{ReleasedCommit.Sixth}.tar.gz";
 
+    /// <summary>The archive with contracts, contexts, erased entities and regions. It was written on .NET 10.</summary>
+    public const string Seventh = $"data-{ReleasedCommit.Seventh}.tar.gz";
+
     public const string Folder = "tests/Actors.Cluster.Tests/Released";
 
     /// <summary>Unpacks an archive and returns its one folder.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
@@ -25,7 +26,15 @@ public readonly record struct OrderedKey : IComparable<OrderedKey>
     private OrderedKey(string text) => _text = text.Length > 0 ? text : null;
 
     /// <summary>A key with one number. 1.0 equals 1.00. For a descending order, negate the number.</summary>
+    [OverloadResolutionPriority(1)]     // a whole number fits each overload, and only this one keeps all its digits
     public static OrderedKey Of(decimal number) => new(TextOf(number));
+
+    /// <summary>The key of the number's <see cref="RoundedDecimal"/>. So 19.99 equals 19.99m, and 0.1 + 0.2 equals 0.3.</summary>
+    /// <inheritdoc cref="RoundedDecimal.Of(double)" path="/exception"/>
+    public static OrderedKey Of(double number) => Of(RoundedDecimal.Of(number));
+
+    /// <inheritdoc cref="Of(double)"/>
+    public static OrderedKey Of(float number) => Of(RoundedDecimal.Of(number));
 
     /// <summary>A key with one instant. The offset does not count.</summary>
     public static OrderedKey Of(DateTimeOffset time) => new(time.UtcDateTime.ToString("O", CultureInfo.InvariantCulture));
@@ -61,7 +70,14 @@ public readonly record struct OrderedKey : IComparable<OrderedKey>
     public static bool operator >=(OrderedKey left, OrderedKey right) => left.CompareTo(right) >= 0;
 
     /// <summary>This key with a further part.</summary>
+    [OverloadResolutionPriority(1)]
     public OrderedKey Then(decimal number) => Append(Of(number));
+
+    /// <inheritdoc cref="Then(decimal)"/>
+    public OrderedKey Then(double number) => Append(Of(number));
+
+    /// <inheritdoc cref="Then(decimal)"/>
+    public OrderedKey Then(float number) => Append(Of(number));
 
     /// <inheritdoc cref="Then(decimal)"/>
     public OrderedKey Then(DateTimeOffset time) => Append(Of(time));

@@ -32,7 +32,7 @@ public static class Simulate
     /// <param name="test">A static lambda or method, because it runs in another process.</param>
     /// <param name="options">Null for the defaults.</param>
     /// <exception cref="SeedFailedException">A seed fails, or does not repeat.</exception>
-    /// <exception cref="NotSupportedException">Virtual time is required, and does not work on this machine.</exception>
+    /// <exception cref="NotSupportedException">Virtual time does not work on this machine.</exception>
     public static Task ApplicationAsync<TApplication>(Func<SimulatedCluster, Task> test, SimulateOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(test);
@@ -43,7 +43,7 @@ public static class Simulate
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Timeout, TimeSpan.FromDays(1));
         var job = SeedJob.Of(typeof(TApplication).Assembly, test, options) with { Faults = NumbersIn(FaultsVariable) };
         var seeds = NumbersIn(SeedVariable) ?? [.. Enumerable.Range(options.FirstSeed, options.Seeds)];
-        var time = options.Time is SimulatedTime.VirtualOrReal ? TimeInVariable() : options.Time;
+        var time = options.Time ?? TimeInVariable();
         return Task.Run(() => RunAsync(job, seeds, time));
     }
 
@@ -79,11 +79,8 @@ public static class Simulate
         }
         catch (NotSupportedException e)
         {
-            var line = $"Virtual time does not work here, because {e.Message}";
-            if (time is SimulatedTime.Virtual)
-                throw new NotSupportedException(line, e);
-            Notice.Show($"{line}. Only seed {seeds[0]} runs, in real time. {TimeVariable}=virtual forbids that.");
-            await RealTimeRun.RunAsync(job with { Seed = seeds[0] });
+            var instead = $"To run one seed in real time, set {TimeVariable}=real and {SeedVariable}=1.";
+            throw new NotSupportedException($"Virtual time does not work here, because {e.Message}. {instead}", e);
         }
     }
 
@@ -93,8 +90,7 @@ public static class Simulate
 
     private static SimulatedTime TimeInVariable() => Environment.GetEnvironmentVariable(TimeVariable)?.ToLowerInvariant() switch
     {
-        null or "" => SimulatedTime.VirtualOrReal,
-        "virtual" => SimulatedTime.Virtual,
+        null or "" or "virtual" => SimulatedTime.Virtual,
         "real" => SimulatedTime.Real,
         var text => throw new ArgumentException($"{TimeVariable}={text} is refused: write virtual or real"),
     };

@@ -3,9 +3,6 @@ namespace Actors.Simulator;
 /// <summary>The time in which an application's test runs.</summary>
 public enum SimulatedTime
 {
-    /// <summary>Virtual time where it works. Elsewhere, the first seed runs in real time, and a line on the console says why.</summary>
-    VirtualOrReal,
-
     /// <summary>Virtual time. Where it does not work, the test fails.</summary>
     Virtual,
 
@@ -22,8 +19,8 @@ public sealed record SimulateOptions
     /// <summary>Default 1.</summary>
     public int FirstSeed { get; init; } = 1;
 
-    /// <summary>Unless the test chooses, the variable <c>ACTORS_TIME</c> does, as <c>virtual</c> or <c>real</c>.</summary>
-    public SimulatedTime Time { get; init; }
+    /// <summary>Null for virtual time, unless the variable <c>ACTORS_TIME</c> is <c>real</c>.</summary>
+    public SimulatedTime? Time { get; init; }
 
     /// <summary>Further arguments for the application's <c>Main</c>, such as <c>--Shop:Limit=5</c>.</summary>
     public IReadOnlyList<string> Arguments { get; init; } = [];

@@ -1,6 +1,8 @@
+using System.Diagnostics;
 using System.Runtime.Versioning;
 using AppNamespace;
 using CsCheck;
+using Mono.Cecil;
 using PublicApiGenerator;
 
 namespace Actors.Simulator.Tests;
@@ -38,6 +40,40 @@ public sealed class SimulateTests : IDisposable
     [InlineData("1,")]
     [InlineData("0-2147483647")]
     public void A_text_that_would_run_no_seed_or_too_many_is_refused(string text) => Assert.Null(Simulate.ParseNumbers(text));
+
+    [SkippableFact]
+    public void The_installed_runtime_has_each_method_and_field_that_virtual_time_needs()
+    {
+        Needs.Linux("for virtual time");
+
+        var program = PrivateRuntime.Ensure(_cache.FullName);
+
+        var library = Directory.GetFiles(Path.GetDirectoryName(program)!, "System.Private.CoreLib.dll", SearchOption.AllDirectories);
+        using var core = ModuleDefinition.ReadModule(Assert.Single(library));
+        Assert.Equal(Enum.GetNames<Hook>(), core.GetType("System", RuntimePatch.HooksClass).Fields.Select(hook => hook.Name));
+        Assert.NotNull(Hooks.StartBody);
+    }
+
+    [Fact, Gate]
+    public Task A_test_that_chooses_no_time_gets_the_virtual_one() => Simulate.ApplicationAsync<Cart>(static async cluster =>
+    {
+        await cluster.StartAsync(faults: 0, nodes: 1);
+        Assert.True(cluster.HasVirtualTime);
+    }, new SimulateOptions { Seeds = 1 });
+
+    [Fact, Gate, SupportedOSPlatform("linux")]
+    public async Task Such_a_test_fails_where_there_is_no_virtual_time()
+    {
+        _cache.UnixFileMode |= UnixFileMode.OtherWrite;
+        string[] test = ["test", typeof(Cart).Assembly.Location, "--filter", nameof(A_test_that_chooses_no_time_gets_the_virtual_one)];
+        var start = new ProcessStartInfo("dotnet", test) { RedirectStandardOutput = true, RedirectStandardError = true };
+        start.Environment[PrivateRuntime.CacheVariable] = _cache.FullName;
+
+        var run = await Process.RunAndCaptureTextAsync(start);
+
+        Assert.Equal(1, run.ExitStatus.ExitCode);
+        Assert.Matches("NotSupportedException : Virtual time does not work here.*set ACTORS_TIME=real", run.StandardOutput);
+    }
 
     [Fact, Gate]
     public async Task Parallel_tests_end_with_one_copy_of_the_runtime_and_leave_the_installed_one_alone()

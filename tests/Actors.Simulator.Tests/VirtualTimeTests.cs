@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net;
 using Actors.SimulatedBank;
 using Actors.TestKit;
@@ -127,6 +129,31 @@ public sealed class VirtualTimeTests
         Assert.False(WaitHandle.WaitAll([first, second], millisecondsTimeout: 10));
         _ = Task.Run(first.Set);
         Assert.True(WaitHandle.WaitAll([first, second]));
+    }, Once);
+
+    [Fact]
+    public Task Each_kind_of_blocking_wait_lets_other_work_run() => Simulate.ApplicationAsync<Wallet>(static async cluster =>
+    {
+        await cluster.StartAsync(faults: 0, nodes: 1);
+        using var semaphore = new SemaphoreSlim(0);
+        using var flag = new ManualResetEventSlim();
+        using var countdown = new CountdownEvent(1);
+        using var queue = new BlockingCollection<int>();
+        var result = new TaskCompletionSource();
+        (Func<TimeSpan, bool> Wait, Action Release)[] kinds =
+        [
+            (semaphore.Wait, () => semaphore.Release()), (flag.Wait, flag.Set), (countdown.Wait, () => countdown.Signal()),
+            (timeout => queue.TryTake(out _, timeout), () => queue.Add(1)), (result.Task.Wait, result.SetResult),
+        ];
+
+        foreach (var (wait, release) in kinds)
+        {
+            var start = Stopwatch.GetTimestamp();
+            _ = Task.Delay(TimeSpan.FromSeconds(3)).ContinueWith(_ => release(), TaskScheduler.Default);
+            Assert.False(wait(TimeSpan.FromSeconds(1)));
+            Assert.True(wait(TimeSpan.FromSeconds(10)));
+            Assert.Equal(3, Stopwatch.GetElapsedTime(start).TotalSeconds, precision: 1);
+        }
     }, Once);
 
     [Fact]

@@ -13,7 +13,9 @@ internal static class Hooks
     private static readonly object AnyHandle = new();
     private static readonly ConditionalWeakTable<Thread, StrongBox<bool>> HaveEnded = [];
     private static readonly FieldInfo StartHelper = typeof(Thread).GetField("_startHelper", Private)!;
-    private static readonly FieldInfo StartBody = StartHelper.FieldType.GetField("_start", Private)!;
+
+    /// <summary>The field with the method of a thread that has not started.</summary>
+    public static FieldInfo StartBody { get; } = StartHelper.FieldType.GetField("_start", Private)!;
 
     public static unsafe void Install()
     {

@@ -158,6 +158,8 @@ public sealed class ActorsBuilder
     public ActorsBuilder AddProjection<TProjection>(string name, Source? source = null, ProjectionSettings? settings = null)
         where TProjection : class, IProjection
     {
+        if (UnionPatterns.WhyNeverMatched(typeof(TProjection)) is { } mistake)
+            throw new ConfigurationException($"the projection '{name}': {mistake}");
         Features.Add(_ => new ProjectionFeature<TProjection>(name, source ?? Source.All, settings));
         return AddNamedTypes(typeof(TProjection).Assembly);
     }

@@ -1,6 +1,7 @@
 using System.Reflection;
 using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
+using Actors.Typed;
 using Akka;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -53,7 +54,9 @@ internal sealed class NamedAssemblies
         return akka.Setups.OfType<Declarations>().Single();
     }
 
-    private static bool IsNamedValue(Type type) => !type.IsInterface && type.IsDefined(typeof(NameAttribute), inherit: false);
+    // A union is sent and stored as its case.
+    private static bool IsNamedValue(Type type) =>
+        !type.IsInterface && type.IsDefined(typeof(NameAttribute), inherit: false) && !UnionType.Is(type);
 
     private static (string Name, Type Type) NameOf(Type type)
     {

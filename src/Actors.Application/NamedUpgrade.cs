@@ -1,5 +1,6 @@
 using System.Reflection;
 using Actors.Hosting.NamedTypes;
+using Actors.Typed;
 using Akka.Configuration;
 
 namespace Actors;
@@ -25,7 +26,7 @@ internal static class NamedUpgrade
 
     private static string NameOf(Type type, string subject)
     {
-        if (type.IsAbstract)
+        if (type.IsAbstract || UnionType.Is(type))
             throw new ConfigurationException($"{subject}: {type.Name} has no instances: upgrade the types of the values themselves");
         return type.GetCustomAttribute<NameAttribute>(inherit: false)?.Name
             ?? throw new ConfigurationException($"{subject}: {type.Name} has no declared name: give it [Name(\"a-name\")]");

@@ -2,6 +2,7 @@ using System.Runtime.Serialization;
 using Actors.Backups;
 using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
+using Actors.Typed;
 using Actors.Wire;
 using Akka.Actor;
 using Akka.Persistence;
@@ -100,10 +101,13 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
         return Read(ref reader, StoredIn.None);
     }
 
+    // Akka's JSON serializer reads each union as an empty one.
+    private bool NeedsName(Type type) => (_requiresNames && !HostLogger.IsAkka(type)) || UnionType.Is(type);
+
     private void Write(ByteWriter writer, object payload, StoredIn place)
     {
         var chosen = system.Serialization.FindSerializerFor(payload, serializer);
-        if (_requiresNames && chosen is NewtonSoftJsonSerializer && !HostLogger.IsAkka(payload.GetType()))
+        if (chosen is NewtonSoftJsonSerializer && NeedsName(payload.GetType()))
             throw new SerializationException(StoredOnlyJson.Unnamed(payload.GetType()));
         var manifest = Serialization.ManifestFor(chosen, payload);
         WritePayloadHeader(writer, chosen.Identifier, manifest);

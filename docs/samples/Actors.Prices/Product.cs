@@ -5,7 +5,8 @@ namespace Actors.Prices;
 [Name("price-raised")] public sealed record PriceRaised(long Cents);
 
 /// <summary>The invalidation is an effect, so a crash after the write cannot lose it.</summary>
-public sealed class Product : Entity<long, Invalidated>, IProduct, IHandles<RaisePrice, long>, IHandles<GetPrice, long>
+public sealed class Product : Entity<long, Invalidated>.WithEvents<PriceRaised>,
+    IProduct, IHandles<RaisePrice, long>, IHandles<GetPrice, long>
 {
     public long Handle(GetPrice request) => State;
 
@@ -16,7 +17,7 @@ public sealed class Product : Entity<long, Invalidated>, IProduct, IHandles<Rais
         return State;
     }
 
-    protected override long Apply(long state, object change) => state + ((PriceRaised)change).Cents;
+    protected override long Apply(long state, PriceRaised change) => state + change.Cents;
 }
 
 public sealed class Invalidations(Topic<Invalidated> topic) : IEffectHandler<Invalidated>

@@ -113,13 +113,16 @@ internal sealed class ContractComparison
             return;
         }
 
-        var compared = own.Schema.Kind is Schema.Subtypes ? _comparedSubtypes : _scope.Compared;
+        var compared = own.Schema.Kind is Schema.Subtypes or Schema.Union ? _comparedSubtypes : _scope.Compared;
         if (!compared.Add((kept.Schema, own.Schema)))
             return;
         switch (own.Schema.Kind)
         {
             case Schema.Enum:
                 CompareNumbers(kept.Schema, own.Schema);
+                break;
+            case Schema.Union:
+                CompareCases(kept.Schema, own.Schema);
                 break;
             case Schema.Object or Schema.Subtypes or Schema.TextEnum:
                 CompareNames(kept.Schema, own.Schema);
@@ -146,6 +149,22 @@ internal sealed class ContractComparison
                 CompareValue(keptPart, ownPart, siteOf(ownPart));
             else
                 Compare(keptPart, ownPart, siteOf(ownPart));
+        }
+    }
+
+    private void CompareCases(Schema kept, Schema own)
+    {
+        var type = NameOf(own.Type!);
+        var cases = new UnionCases(kept, own, (ownCase, keptCase) => !keptCase.Schema.IsCompared || Reads(ownCase, keptCase));
+        foreach (var stored in kept.Parts)
+        {
+            var site = SiteOf(stored, kept, own);
+            if (cases.SuccessorOf(stored) is { } successor)
+                CompareValue(stored, successor, site);
+            else if (!_isReader)
+                Refuse(site, $"{type} lacks the stored case {stored.Name}, so its values cannot be read", $"keep {stored.Name}");
+            if (cases.RivalOf(stored) is var (rival, member))
+                Refuse(site, $"JSON may read the case {stored.Name} of {type} as {rival}, which has {member} now", "rename that member");
         }
     }
 

@@ -69,9 +69,19 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
         if (node is DiskNode { Root: null })
             Gate.Open();
         if (!Gate.IsOpen)
-            node.Jobs.Start("compare the contracts", stop => Task.Run(() => CompareAsync(stop), stop));
+            node.Jobs.Start("compare the contracts", stop => Task.Run(() => CompareAsync(node, stop), stop));
+    }
 
-        Task CompareAsync(CancellationToken stop) => declared.IsThinClient ? FollowAsync(stop) : AdmitAsync(node, stop);
+    private async Task CompareAsync(ClusterNode node, CancellationToken stop)
+    {
+        try
+        {
+            await (declared.IsThinClient ? FollowAsync(stop) : AdmitAsync(node, stop)).ConfigureAwait(false);
+        }
+        catch (UnsupportedTypeException e)
+        {
+            End(e.Message);
+        }
     }
 
     private async Task AdmitAsync(ClusterNode node, CancellationToken stop)
@@ -107,10 +117,15 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     private void Refuse(string refusal)
     {
         var plan = NodePlan.Of(_system);
-        _refusal = plan.Kind is NodeKind.Development
+        End(plan.Kind is NodeKind.Development
             ? $"{refusal}; to begin without the old data, delete {Path.GetFullPath(plan.Settings!.DataDirectory)}"
-            : refusal;
-        RefusedProcess.End(host, _log, _refusal);
+            : refusal);
+    }
+
+    private void End(string refusal)
+    {
+        _refusal = refusal;
+        RefusedProcess.End(host, _log, refusal);
     }
 
     private HealthCheckResult Check(ActorSystem system)

@@ -13,6 +13,7 @@ internal sealed class DeclaredContracts(ActorsBuilder declared, ActorSystem syst
     private static readonly Assembly[] Library = [typeof(object).Assembly, typeof(ActorSystem).Assembly, typeof(NodePlan).Assembly];
 
     /// <summary>In the order of their names.</summary>
+    /// <exception cref="UnsupportedTypeException">A state machine has such a type.</exception>
     public List<Contract> All() =>
         [.. OfNamedTypes().Concat(OfMachines()).DistinctBy(each => each.Text).OrderBy(each => each.Text, StringComparer.Ordinal)];
 
@@ -36,11 +37,11 @@ internal sealed class DeclaredContracts(ActorsBuilder declared, ActorSystem syst
     private bool IsOnlyState(Type type)
     {
         var entities = declared.Durable.Values.Select(entity => entity.Class);
-        if (!entities.Any(entity => type.IsAssignableTo(entity.State.Type)))
+        if (!entities.Any(entity => entity.State.Holds(type)))
             return false;
         var replies = declared.Codec.Declared!.Types.SelectMany(request => RepliesOf(request.Type));
         var messages = entities.SelectMany(entity => entity.Messages).Concat(declared.Topics.Values.Select(topic => topic.Messages));
-        return !replies.Concat(messages).Except([typeof(object)]).Any(type.IsAssignableTo);
+        return !replies.Concat(messages).Except([typeof(object)]).Any(each => UnionType.Holds(each, type));
     }
 
     private IEnumerable<Contract> OfMachines()
@@ -75,7 +76,7 @@ internal sealed class DeclaredContracts(ActorsBuilder declared, ActorSystem syst
         {
             return [.. find()];
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e) when (e is not (OutOfMemoryException or UnsupportedTypeException))
         {
             log.Warning("the contracts of '{0}' are not compared: {1}", name, e.Message);
             return [];

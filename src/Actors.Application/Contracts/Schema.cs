@@ -10,6 +10,7 @@ internal sealed class Schema(string kind, Type? type = null)
     // These words are stored, so they stay.
     public const string Object = "object";
     public const string Subtypes = "subtypes";
+    public const string Union = "union";
     public const string List = "list";
     public const string Set = "set";
     public const string Map = "map";
@@ -23,7 +24,7 @@ internal sealed class Schema(string kind, Type? type = null)
 
     public Type? Type => type;
 
-    /// <summary>The members, the subtypes, the values of an enum with their numbers as kinds, or the key and the item.</summary>
+    /// <summary>The members, subtypes or cases, the values of an enum with their numbers as kinds, or the key and the item.</summary>
     public List<SchemaPart> Parts { get; } = [];
 
     /// <summary>The names in the type's <see cref="ContractChangeAttribute"/>s, as often as they appear there.</summary>

@@ -26,6 +26,9 @@ internal sealed class SchemaBuilder(ValueShapes shapes, bool isKey)
 
     private static string TextOf(FieldInfo value) => value.GetCustomAttribute<JsonStringEnumMemberNameAttribute>()?.Name ?? value.Name;
 
+    // JSON does not have this name. It only helps to find the same case in another release.
+    private static string NameOfCase(Type type) => type.GetCustomAttribute<NameAttribute>()?.Name ?? KeyedGroup.TextOf(type);
+
     private static Schema EnumOf(Type type, Func<object, JsonElement> write)
     {
         var values = Enum.GetNames(type).Select(name => (Name: name, Json: write(Enum.Parse(type, name)))).ToList();
@@ -53,6 +56,7 @@ internal sealed class SchemaBuilder(ValueShapes shapes, bool isKey)
             ShapeKind.Converted => ConvertedOf(shape),
             ShapeKind.Dictionary => new Schema(Schema.Map),
             ShapeKind.Sequence => new Schema(shape.IsUnordered ? Schema.Set : Schema.List),
+            ShapeKind.Union => new Schema(Schema.Union, type),
             _ => new Schema(Schema.Object, type),
         };
         _built[type] = schema;
@@ -76,11 +80,14 @@ internal sealed class SchemaBuilder(ValueShapes shapes, bool isKey)
         if (shape.Kind is ShapeKind.Dictionary or ShapeKind.Sequence)
             yield return PartOf("item", shape.Contract.ElementType!);
 
+        foreach (var each in shape.Cases.OrderBy(NameOfCase, StringComparer.Ordinal))
+            yield return PartOf(NameOfCase(each), each);
+
         // Each subtype has the members of an abstract class itself.
         foreach (var property in shape is { Kind: ShapeKind.Object, Type.IsAbstract: false } ? MembersOf(shape) : [])
             yield return MemberOf(property, shape.Contract) with { IsRequired = property.IsRequired, Property = property };
         if (shape.Contract.PolymorphismOptions is { } polymorphism)
-            yield return SubtypesOf(shape.Type, polymorphism);
+            yield return SubtypesOf(shape.Contract, polymorphism);
     }
 
     private IEnumerable<JsonPropertyInfo> MembersOf(ValueShape shape) => isKey
@@ -117,13 +124,16 @@ internal sealed class SchemaBuilder(ValueShapes shapes, bool isKey)
         return isText ? member with { Schema = new Schema($"{member.Schema.Kind}-as-text") } : member;
     }
 
-    private SchemaPart SubtypesOf(Type type, JsonPolymorphismOptions polymorphism)
+    // A classifier finds subtypes without a discriminator too.
+    private SchemaPart SubtypesOf(JsonTypeInfo contract, JsonPolymorphismOptions polymorphism)
     {
+        var type = contract.Type;
         var schema = new Schema(Schema.Subtypes, type);
         schema.Parts.AddRange(
             from subtype in polymorphism.DerivedTypes
-            where subtype.TypeDiscriminator is not null
-            select PartOf(FormattableString.Invariant($"{subtype.TypeDiscriminator}"), subtype.DerivedType));
+            where subtype.TypeDiscriminator is not null || contract.TypeClassifier is not null
+            let name = subtype.TypeDiscriminator ?? NameOfCase(subtype.DerivedType)
+            select PartOf(FormattableString.Invariant($"{name}"), subtype.DerivedType));
         schema.Parts.Sort((a, b) => string.CompareOrdinal(a.Name, b.Name));
         return new SchemaPart(polymorphism.TypeDiscriminatorPropertyName, schema) { IsRequired = type.IsAbstract };
     }

@@ -27,10 +27,13 @@ internal sealed class DurableFeature(HostedClass entity) : NodeFeature
                 + $"set {EntityHost.JournalSetting} = {JournalPlugins.Replicated.Journal}");
         }
 
+        var host = EntityHost.Of(system);
+        var check = new MessageCheck(system);
         Type?[] types = [entity.Class.State.Type, entity.Class.EffectType, .. entity.Class.Messages];
-        if (types.OfType<Type>().Where(new MessageCheck(system).IsUnnamed).ToList() is [_, ..] unnamed)
+        var events = entity.Class.EventType is { } declared ? check.UnnamedIn(declared).Where(type => !host.Adapts(type)) : [];
+        if (types.OfType<Type>().SelectMany(check.UnnamedIn).Union(events).ToList() is [_, ..] unnamed)
             throw new ConfigurationException($"the entity '{entity.Name}': {string.Join("; ", unnamed.Select(StoredOnlyJson.Unnamed))}");
-        EntityHost.Of(system).Add(entity);
+        host.Add(entity);
     }
 
     private void StartFeed(ExtendedActorSystem system)

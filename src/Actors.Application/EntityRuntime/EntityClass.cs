@@ -30,9 +30,9 @@ internal sealed class EntityClass
     {
         Type = type;
         IdType = IdTypes.Of(type);
-        State = new StateType(LastArgumentOf(typeof(Entity<>))!);
+        State = new StateType(ArgumentsOf(typeof(Entity<>))![0]);
         _contracts = Array.FindAll(type.GetInterfaces(), contract => Callers.ContainsKey(DefinitionOf(contract)));
-        Messages = Array.ConvertAll(_contracts, MessageOf);
+        Messages = [.. _contracts.Select(MessageOf).SelectMany(UnionType.CasesOf)];
     }
 
     public Type Type { get; }
@@ -44,10 +44,14 @@ internal sealed class EntityClass
     public DataFields Fields => field ??= new DataFields(Type, State.Type);
 
     /// <summary>Null for a class that emits none.</summary>
-    public Type? EffectType => LastArgumentOf(typeof(Entity<,>));
+    public Type? EffectType => ArgumentsOf(typeof(Entity<,>))?[1] ?? ArgumentsOf(typeof(Entity<,>.WithEvents<>))?[1];
+
+    /// <summary>Null for a class that does not declare it.</summary>
+    public Type? EventType => ArgumentsOf(typeof(Entity<>.WithEvents<>))?[1];
 
     public string? PersistenceIdFormat => Type.GetCustomAttribute<PersistenceIdAttribute>()?.Format;
 
+    /// <summary>The types that its handlers take, with the cases in place of each union.</summary>
     public Type[] Messages { get; }
 
     public static EntityClass Of(Type type) => All.GetOrAdd(type, static type => new EntityClass(type));
@@ -89,22 +93,25 @@ internal sealed class EntityClass
 
     private static Type MessageOf(Type contract) => contract.GenericTypeArguments[0];
 
+    private static bool Takes(Type contract, Type message) =>
+        MessageOf(contract) == message || UnionType.CasesOf(MessageOf(contract)).Contains(message);
+
     private static ValueTask<object?> AnswerAsync<TRequest, TReply>(DurableEntity entity, object request)
-        where TRequest : IRequest<TReply> => new(((IHandles<TRequest, TReply>)entity).Handle((TRequest)request));
+        where TRequest : IRequest<TReply> => new(((IHandles<TRequest, TReply>)entity).Handle(UnionType.Wrap<TRequest>(request)));
 
     private static async ValueTask<object?> AwaitAnswerAsync<TRequest, TReply>(DurableEntity entity, object request)
         where TRequest : IRequest<TReply> =>
-        await ((IHandlesAsync<TRequest, TReply>)entity).HandleAsync((TRequest)request).ConfigureAwait(false);
+        await ((IHandlesAsync<TRequest, TReply>)entity).HandleAsync(UnionType.Wrap<TRequest>(request)).ConfigureAwait(false);
 
     private static ValueTask<object?> HandleAsync<TMessage>(DurableEntity entity, object message)
     {
-        ((IHandles<TMessage>)entity).Handle((TMessage)message);
+        ((IHandles<TMessage>)entity).Handle(UnionType.Wrap<TMessage>(message));
         return default;
     }
 
     private static async ValueTask<object?> AwaitHandlerAsync<TMessage>(DurableEntity entity, object message)
     {
-        await ((IHandlesAsync<TMessage>)entity).HandleAsync((TMessage)message).ConfigureAwait(false);
+        await ((IHandlesAsync<TMessage>)entity).HandleAsync(UnionType.Wrap<TMessage>(message)).ConfigureAwait(false);
         return null;
     }
 
@@ -114,14 +121,14 @@ internal sealed class EntityClass
         return default;
     }
 
-    private Type? LastArgumentOf(Type baseClass) =>
-        StateFields.WithBases(Type).FirstOrDefault(each => DefinitionOf(each) == baseClass)?.GenericTypeArguments[^1];
+    private Type[]? ArgumentsOf(Type baseClass) =>
+        StateFields.WithBases(Type).FirstOrDefault(each => DefinitionOf(each) == baseClass)?.GenericTypeArguments;
 
     // The handler of the nearest base type wins.
     private EntityHandler? FindHandler(Type message)
     {
         var candidates = StateFields.WithBases(message).Concat(message.GetInterfaces());
-        if (candidates.SelectMany(type => _contracts.Where(each => MessageOf(each) == type)).FirstOrDefault() is not { } contract)
+        if (candidates.SelectMany(type => _contracts.Where(each => Takes(each, type))).FirstOrDefault() is not { } contract)
             return null;
         var caller = typeof(EntityClass).GetMethod(Callers[DefinitionOf(contract)], BindingFlags.Static | BindingFlags.NonPublic)!;
         return caller.MakeGenericMethod(contract.GenericTypeArguments).CreateDelegate<EntityHandler>();
@@ -134,9 +141,12 @@ internal sealed class EntityClass
             yield return $"{State.Type.Name} has no constructor without arguments: override Initial";
         if (PersistenceIdFormat is { } format && format.Split(PersistenceIdAttribute.Placeholder).Length != 2)
             yield return $"[PersistenceId] needs {PersistenceIdAttribute.Placeholder} once";
+        if (UnionPatterns.WhyNeverMatched(Type) is { } pattern)
+            yield return pattern;
         foreach (var twice in Messages.CountBy(message => message).Where(message => message.Value > 1))
             yield return $"{twice.Key.Name} has two handlers: keep one";
-        foreach (var message in _contracts.Where(contract => contract.GenericTypeArguments.Length == 1).Select(MessageOf))
+        var withoutReply = _contracts.Where(contract => contract.GenericTypeArguments.Length == 1).Select(MessageOf);
+        foreach (var message in withoutReply.SelectMany(each => UnionType.CasesOf(each).Union([each])))
         {
             if (Array.Find(message.GetInterfaces(), each => DefinitionOf(each) == typeof(IRequest<>)) is { } request)
                 yield return $"{message.Name} needs a reply: implement IHandles<{message.Name}, {MessageOf(request).Name}>";

@@ -31,7 +31,7 @@ internal sealed class EntityEffects(Type handler, HostedClass entity, EffectSett
         var results = Handler.GetInterfaces().Where(each => each.GenericTypeArguments is [var first, _] && first == effect);
         var result = results.FirstOrDefault()?.GenericTypeArguments[1] ?? typeof(object);
         var host = EntityHost.Of(system);
-        var mayBeHandled = host.Upgrades.ChainFrom(result)
+        var mayBeHandled = UnionType.CasesOf(result).SelectMany(host.Upgrades.ChainFrom)
             .Any(type => entity.Class.Messages.Any(message => message.IsAssignableTo(type) || type.IsAssignableTo(message)));
         return mayBeHandled
             ? (effect, result, host.Messages)

@@ -131,6 +131,9 @@ internal sealed class EntityHost : IExtension
     public HostedClass ClassOf(Type entity) =>
         FindClass(entity) ?? throw new InvalidOperationException($"this node lacks AddEntity<{entity.Name}>(name)");
 
+    /// <summary>True when an event adapter decides what is stored for this type.</summary>
+    public bool Adapts(Type change) => _adapters.Get(change) is not IdentityEventAdapter;
+
     /// <summary>The bytes and the tags of an event, after its adapter.</summary>
     public (ReadOnlyMemory<byte> Content, IReadOnlyList<string> Tags) EncodeEvent(object change, string writer)
     {
@@ -157,16 +160,16 @@ internal sealed class EntityHost : IExtension
 
     // A snapshot has the name of the state's own type, which may derive from the declared one.
     /// <summary>From now on, the cluster compares the contracts of this state, because only snapshots have it.</summary>
-    public void NoteCannotReplay(Type state)
+    public void NoteCannotReplay(StateType state)
     {
-        foreach (var named in _declared.Where(each => each.Type.IsAssignableTo(state)))
+        foreach (var named in _declared.Where(each => state.Holds(each.Type)))
             NodePlan.Of(System).Find<IComparesContracts>()?.NoteStored(named.Name, StoredIn.Snapshots);
     }
 
     private HostedState NewState(EntityClass entity)
     {
-        var type = entity.State.Type;
-        var shape = new StateShape(type, _named.Keys.Where(type.IsAssignableFrom).Union([type]), Json, Upgrades);
+        var state = entity.State;
+        var shape = new StateShape(state.Type, _named.Keys.Where(state.Holds).Union(state.Cases), Json, Upgrades);
         return new HostedState(entity, shape, Log);
     }
 

@@ -41,7 +41,7 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
 
     private EntitySnapshot? Automatic => start.Snapshot?.Number >= start.Deleted ? start.Snapshot : null;
 
-    private Type StateType => EntityClass.Of(Entity.GetType()).State.Type;
+    private StateType StateType => EntityClass.Of(Entity.GetType()).State;
 
     public async Task RunAsync()
     {
@@ -63,7 +63,7 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
         if (!isChecked && !isHarmless)
             return false;
         var bytes = await ReadAsync(snapshot).ConfigureAwait(false);
-        if (Decode(bytes) is not { } value || !StateType.IsInstanceOfType(value))
+        if (Decode(bytes) is not { } value || !StateType.Holds(value.GetType()))
             return false;
 
         // The hash of 0.4.0 does not cover the names in the JSON.
@@ -116,8 +116,8 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
         var bytes = await ReadAsync(snapshot).ConfigureAwait(false);
         if (Decode(bytes) is not { } stored)
             return false;
-        var old = host.Upgrades.ToReadable(stored, [StateType]);
-        if (snapshot.Version != Entity.StateVersion || !StateType.IsInstanceOfType(old))
+        var old = host.Upgrades.ToReadable(stored, StateType.Cases);
+        if (snapshot.Version != Entity.StateVersion || !StateType.Holds(old.GetType()))
         {
             Entity.Convert(old, snapshot.Version);
             return true;
@@ -126,8 +126,9 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
         var mayHaveSameMembers = snapshot.Shape == state.Shape.LegacyHash && IsWrittenAs(old, bytes);
         if (!mayHaveSameMembers)
         {
-            state.WarnOnce($"cannot replay its deleted events, so it uses a snapshot with other members than {StateType.Name} has now, "
-                + "or from before an upgrade: keep their names in the JSON, and fill new ones in ConvertSnapshot under a higher Version");
+            state.WarnOnce($"cannot replay its deleted events, so it uses a snapshot with other members than {StateType.Type.Name} has "
+                + "now, or from before an upgrade: keep their names in the JSON, and fill new ones in ConvertSnapshot "
+                + "under a higher Version");
         }
 
         Entity.Value = old;

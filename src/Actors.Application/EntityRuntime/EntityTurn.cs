@@ -5,6 +5,7 @@ using System.Text;
 using Actors.Hosting.NamedTypes;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
+using Actors.Typed;
 using Akka.Persistence.Journal;
 
 namespace Actors.EntityRuntime;
@@ -128,7 +129,9 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
 
     public void Record(object change)
     {
-        ArgumentNullException.ThrowIfNull(change);
+        change = change is Tagged tagged
+            ? new Tagged(UnionType.UnwrapRequired(tagged.Payload, nameof(change)), tagged.Tags)
+            : UnionType.UnwrapRequired(change);
         using var scope = Enter();
         Mutations?.RequireUnchanged(_entity.Value);
         output.Record(change);
@@ -175,6 +178,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
 
     public void Send(Type target, string id, object message)
     {
+        message = UnionType.UnwrapRequired(message);
         var other = EntityClass.Of(target);
         other.RequireHandlerFor(message, upgrades);
         using var scope = Enter();
@@ -184,6 +188,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
     public void Schedule(ScheduledTimer timer, TimeSpan delay)
     {
         RequireName(timer.Name, "name of a timer");
+        timer = timer with { Message = UnionType.UnwrapRequired(timer.Message, "message") };
         EntityClass.Of(_entity.GetType()).RequireHandlerFor(timer.Message, upgrades);
         using var scope = Enter();
         output.Schedule(timer, delay);
@@ -198,7 +203,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
 
     public void Emit(object effect, string? key)
     {
-        ArgumentNullException.ThrowIfNull(effect);
+        effect = UnionType.UnwrapRequired(effect);
         RequireName(key ?? "", "key of an effect");
         using var scope = Enter();
         output.Emit(effect, key);
@@ -218,7 +223,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
         SynchronizationContext.SetSynchronizationContext(context);
         var reply = await handler(_entity, message).ConfigureAwait(false);
         await context.WaitForLambdasAsync();
-        return reply;
+        return UnionType.Unwrap(reply);
     }
 
     private async ValueTask<object?> LimitAsync(ValueTask<object?> work)

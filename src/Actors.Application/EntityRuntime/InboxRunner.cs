@@ -283,8 +283,10 @@ internal sealed class InboxRunner
             var message = _entity.Host.Messages.Read(PayloadStamp.Split(parcel.Payload).Payload)!;
             var upgrades = _entity.Host.Upgrades;
             return parcel.Kind is ParcelKind.Return
-                ? new ReturnedMessage(parcel.From.Type, parcel.From.Id, parcel.Text, type => upgrades.ToReadable(message, [type]))
+                ? new ReturnedMessage(parcel.From.Type, parcel.From.Id, parcel.Text, ReadAs)
                 : _entity.Hosted.Class.Accept(message, upgrades);
+
+            object ReadAs(Type type) => upgrades.ToReadable(message, UnionType.CasesOf(type));
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

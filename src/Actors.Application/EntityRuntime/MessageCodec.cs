@@ -61,7 +61,8 @@ internal sealed class MessageCodec(ExtendedActorSystem system) : IValueCodec
     /// <inheritdoc cref="RequestFingerprint.Canonical"/>
     public long? CanonicalFingerprintOf(object request) => RequestFingerprint.Canonical(request, system);
 
-    byte[] IValueCodec.Encode<T>(T value) => Write(value).ToArray();
+    byte[] IValueCodec.Encode<T>(T value) => Write(UnionType.Unwrap(value)).ToArray();
 
-    T IValueCodec.Decode<T>(ReadOnlySpan<byte> bytes) => (T)_upgrades.ToReadable(Read(bytes.ToArray())!, [typeof(T)]);
+    T IValueCodec.Decode<T>(ReadOnlySpan<byte> bytes) =>
+        UnionType.Wrap<T>(_upgrades.ToReadable(Read(bytes.ToArray())!, UnionType.CasesOf(typeof(T))));
 }

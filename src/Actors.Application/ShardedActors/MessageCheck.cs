@@ -1,5 +1,8 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using Actors.Hosting;
+using Actors.Typed;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Serialization;
@@ -79,13 +82,19 @@ internal sealed class MessageCheck(ActorSystem system)
 
     private IEnumerable<string> FaultsOf(Type request, Type reply)
     {
-        if (IsUnnamed(request))
-            yield return $"the request {request} has no declared name: give it [Name(\"a-name\")]";
-        if (IsUnnamed(Nullable.GetUnderlyingType(reply) ?? reply))
-            yield return $"the reply of {request}, {KeyedGroup.TextOf(reply)}, has no declared name: answer with a record with a [Name]";
+        foreach (var type in UnnamedIn(request))
+            yield return $"the request {type} has no declared name: give it [Name(\"a-name\")]";
+        foreach (var type in UnnamedIn(reply))
+            yield return $"the reply of {request}, {KeyedGroup.TextOf(type)}, has no declared name: answer with a record with a [Name]";
     }
 
-    public bool IsUnnamed(Type type) =>
+    /// <summary>The types without a serializer among a type, the cases of a union, and the subtypes of a closed class.</summary>
+    public IEnumerable<Type> UnnamedIn(Type declared) => UnionType.CasesOf(declared).SelectMany(WithClosedSubtypes).Where(IsUnnamed);
+
+    private static IEnumerable<Type> WithClosedSubtypes(Type type) =>
+        type.GetCustomAttribute<IsClosedTypeAttribute>(inherit: false)?.DerivedTypes?.SelectMany(WithClosedSubtypes) ?? [type];
+
+    private bool IsUnnamed(Type type) =>
         type is { IsAbstract: false, ContainsGenericParameters: false } && type != typeof(object)
-        && system.Serialization.FindSerializerForType(type) is StoredOnlyJson;
+        && system.Serialization.FindSerializerForType(Nullable.GetUnderlyingType(type) ?? type) is StoredOnlyJson;
 }

@@ -1,5 +1,6 @@
 using System.Runtime.Serialization;
 using Actors.EntityRuntime;
+using Actors.Typed;
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.Serialization;
@@ -22,6 +23,7 @@ internal sealed class PortableReplies(ActorSystem system)
 
     public object? Translate(object? reply, bool isRemote)
     {
+        reply = UnionType.Unwrap(reply);
         if (reply is Status.Failure { Cause: not null } failure)
             return TranslateFailure(failure, isRemote);
 

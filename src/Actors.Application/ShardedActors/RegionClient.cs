@@ -9,6 +9,7 @@ using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Projections;
 using Actors.ThinClients;
+using Actors.Typed;
 using Akka.Actor;
 using Akka.Actor.Internal;
 using Akka.Cluster.Sharding;
@@ -45,6 +46,9 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
     /// <summary>Null on a member.</summary>
     private GatewayRef? Gateway => region.IsCompletedSuccessfully ? region.Result as GatewayRef : null;
 
+    /// <summary>False on a client, where a gateway says which kind it has.</summary>
+    private bool IsOrdinary => _durable is null && Gateway is null;
+
     private RegionShortcut? Shortcut => field ??= Gateway is null ? _direct?.Shortcuts.GetValueOrDefault(Region.Path.Name) : null;
 
     private MessageCodec Codec => field ??= new MessageCodec((ExtendedActorSystem)system);
@@ -75,6 +79,8 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
     public void Tell(string id, object message)
     {
         ArgumentNullException.ThrowIfNull(message);
+        if (!IsOrdinary)
+            message = UnionType.UnwrapRequired(message);
         if (Gateway is { } gateway)
         {
             _ = WarnOfLossAsync(gateway.OperateAsync(gateway.FrameOf(FrameKind.Tell, id, message), DefaultTimeout, CancellationToken.None));
@@ -119,8 +125,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
             var unrouted = _direct is { Peers: not null } && !IsInEntity ? _direct.Unrouted : null;
             if (unrouted is not null && (unrouted.IsFull() || !_direct!.Admission.Admits(Calls.Count, Calls.Failed)))
                 return Task.FromException<TReply>(Overload());
-            var isOrdinary = _durable is null && Gateway is null;       // a gateway says which kind it has
-            var call = isOrdinary ? OrdinaryCall<TReply>(id, request, mode) : DurableCall<TReply>(id, request, mode);
+            var call = IsOrdinary ? OrdinaryCall<TReply>(id, request, mode) : DurableCall<TReply>(id, request, mode);
             unrouted?.Add(call, (((ShardingEnvelope)call.Request).Message as EntityRequest)?.Payload.Length ?? 0);
             return call.RunAsync(timeout, cancellation);
         }
@@ -169,7 +174,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
 
     private DurableCall<TReply> DurableCall<TReply>(string id, object request, AskMode mode)
     {
-        ArgumentNullException.ThrowIfNull(request);
+        request = UnionType.UnwrapRequired(request);
         _durable?.RequireHandlerFor(request, _upgrades);
         var first = new EntityRequest { Id = RequestId.New(), Payload = Codec.Write(request), Context = CallerContext.Current };
         var origin = EntityTurn.Current?.Origin;

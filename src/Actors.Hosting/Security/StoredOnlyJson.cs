@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using Actors.Typed;
 using Akka.Actor;
 using Akka.Actor.Internal;
 using Akka.Configuration;
@@ -24,7 +25,9 @@ internal sealed class StoredOnlyJson(ExtendedActorSystem system, Config settings
         IsTrial || InternalCurrentActorCellKeeper.Current?.Props.Type.Namespace is Converters.OfMessages or Converters.OfChunks;
 
     /// <summary>The reason why a type without a serializer of its own is not sent.</summary>
-    public static string Unnamed(Type type) => $"{type} has no declared name: give it [Name(\"a-name\")], or put it into a record with one";
+    public static string Unnamed(Type type) => UnionType.Is(type)
+        ? $"{type} is a union, and its readers here would get only its case: pass its Value, and handle each case"
+        : $"{type} has no declared name: give it [Name(\"a-name\")], or put it into a record with one";
 
     /// <summary>Runs a conversion under the rules of a message between processes.</summary>
     public static T AsMessage<T>(Func<T> convert) => AsMessage(convert, static run => run());

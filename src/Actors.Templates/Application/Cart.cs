@@ -17,9 +17,12 @@ public sealed record CartItems(string[] Items);
 [Name("item-added")]
 public sealed record ItemAdded(string Item);
 
+/// <summary>All events of a cart. When you add one here, the compiler asks for it in Apply.</summary>
+public union CartEvent(ItemAdded);
+
 /// <summary>Sharding runs each cart on one node, and starts it from its events. A constructor may ask for services.</summary>
 [PersistenceId("cart-{id}")]
-public sealed class Cart : Entity<CartItems>, IHandles<AddItem, CartItems>, IHandles<GetItems, CartItems>
+public sealed class Cart : Entity<CartItems>.WithEvents<CartEvent>, IHandles<AddItem, CartItems>, IHandles<GetItems, CartItems>
 {
     protected override CartItems Initial => new([]);
 
@@ -32,6 +35,8 @@ public sealed class Cart : Entity<CartItems>, IHandles<AddItem, CartItems>, IHan
         return State;       // the caller gets it when the event is stored
     }
 
-    protected override CartItems Apply(CartItems state, object change) =>
-        change is ItemAdded added ? new([.. state.Items, added.Item]) : state;
+    protected override CartItems Apply(CartItems state, CartEvent change) => change switch
+    {
+        ItemAdded added => new([.. state.Items, added.Item]),
+    };
 }

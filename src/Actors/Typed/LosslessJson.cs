@@ -106,7 +106,7 @@ internal sealed class LosslessJson(JsonSerializerOptions options, int level, IRe
 
     /// <summary>True when <paramref name="read"/> has taken nothing from the members of its message.</summary>
     public bool IsUnrelated<T>(ReadOnlySpan<byte> message, T read) =>
-        level >= GroupLevel.WholeValues && read is not null && UnrelatedMessages.IsUnrelated(message, typeof(T), read.GetType(), _writing);
+        level >= GroupLevel.WholeValues && read is not null && UnrelatedMessages.IsUnrelated(message, typeof(T), read, _writing);
 
     /// <summary>Why no value of <paramref name="type"/>, or of a type inside it, could be read. Null when all can.</summary>
     public string? WhyUnreadable(Type type)

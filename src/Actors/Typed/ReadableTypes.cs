@@ -33,6 +33,10 @@ internal sealed class ReadableTypes(JsonSerializerOptions options)
             return $"{path}: {e.Message}";
         }
 
+        if (SupportedKinds.WhyRefused(contract, path) is { } refusal)
+            return refusal;
+        if (contract.Kind is JsonTypeInfoKind.Union)
+            return contract.UnionCases.Select(each => WhyUnreadable(each.CaseType, path)).FirstOrDefault(found => found is not null);
         if (contract.Kind is JsonTypeInfoKind.Object)
             return WhyNoObject(contract, path);
         if (!IsSupported(contract))

@@ -38,8 +38,11 @@ public sealed class ReturnedMessage
 
     /// <summary>The message, as its own type or as the target's type of commands.</summary>
     /// <exception cref="CommandRejectedException">It has another type.</exception>
-    public TMessage Read<TMessage>() =>
-        (_readAs?.Invoke(typeof(TMessage)) ?? MessageCodec<TMessage>.Instance.Decode(Bytes.Span, _codec!)) is TMessage message
+    public TMessage Read<TMessage>()
+    {
+        var read = _readAs?.Invoke(typeof(TMessage)) ?? MessageCodec<TMessage>.Instance.Decode(Bytes.Span, _codec!);
+        return UnionType.TryWrap<TMessage>(read, out var message)
             ? message
             : throw new CommandRejectedException($"the returned message is no {typeof(TMessage).Name}: read it as its base type");
+    }
 }

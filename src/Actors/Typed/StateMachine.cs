@@ -41,6 +41,8 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
 
     (Type? Effect, Type Command, IValueCodec Codec) IEmitsEffects.Contract => (EffectType, typeof(TCommand), ClientCodec);
 
+    Type IEmitsEffects.ReplyType => typeof(TReply);
+
     private protected MachineCall Call { get; } = new(codec ?? JsonCodec.Default);
 
     private protected GuardedCall Guarded => Call.Guarded;
@@ -225,6 +227,8 @@ internal interface IEmitsEffects
 {
     /// <summary>The type of the effects is null for a state machine that has none.</summary>
     (Type? Effect, Type Command, IValueCodec Codec) Contract { get; }
+
+    Type ReplyType { get; }
 }
 
 /// <summary>The first byte of a request to a typed state machine. The numbers are in logs, so they stay.</summary>

@@ -42,7 +42,7 @@ public sealed class EntityTest<TState> where TState : notnull
     }
 
     /// <summary>The state after all events so far.</summary>
-    public TState State => (TState)_entity.Value;
+    public TState State => UnionType.Wrap<TState>(_entity.Value);
 
     /// <summary>The time that the handlers see. It stands still.</summary>
     public DateTimeOffset WallTime { get; set; } = DateTimeOffset.UtcNow;
@@ -71,7 +71,7 @@ public sealed class EntityTest<TState> where TState : notnull
     public EntityTest<TState> Given(params object[] events)
     {
         ArgumentNullException.ThrowIfNull(events);
-        foreach (var change in events)
+        foreach (var change in events.Select(each => UnionType.UnwrapRequired(each, nameof(events))))
         {
             var copy = CopyOf(change);
             _entity.Replay(Upgrades.ToNewest(change));
@@ -88,7 +88,7 @@ public sealed class EntityTest<TState> where TState : notnull
     /// <exception cref="ConfigurationException">The entity has changed an object that all entities of its class share.</exception>
     public async Task<EntityOutcome> WhenAsync(object request)
     {
-        ArgumentNullException.ThrowIfNull(request);
+        request = UnionType.UnwrapRequired(request);
         List<object> events = [];
         var outcome = new EntityOutcome(change => events.Add(CopyOf(change)), onErase: events.Clear);
         try
@@ -128,7 +128,9 @@ public sealed class EntityTest<TState> where TState : notnull
     public Task<EntityOutcome> WhenReturnedAsync(string target, SentMessage message, string reason)
     {
         ArgumentNullException.ThrowIfNull(message);
-        return WhenAsync(new ReturnedMessage(target, message.Id, reason, type => Upgrades.ToReadable(message.Message, [type])));
+        return WhenAsync(new ReturnedMessage(target, message.Id, reason, ReadAs));
+
+        object ReadAs(Type type) => Upgrades.ToReadable(message.Message, UnionType.CasesOf(type));
     }
 
     private object CopyOf(object change) => new DeepCopy(_class.Fields).Of(change);

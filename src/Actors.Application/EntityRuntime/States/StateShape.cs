@@ -67,7 +67,7 @@ internal sealed class StateShape
 
     private static bool KeepsAll(ValueShape? shape, bool isRepeated, HashSet<Type> seen)
     {
-        if (shape is null || shape.Subtypes.Length > 0 || shape.Unwritten.Length > 0)
+        if (shape is null || shape.Kind is ShapeKind.Union || shape.Subtypes.Length > 0 || shape.Unwritten.Length > 0)
             return false;
         var type = Nullable.GetUnderlyingType(shape.Type) ?? shape.Type;
         if (shape.Kind is ShapeKind.Converted)

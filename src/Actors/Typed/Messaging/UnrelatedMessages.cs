@@ -7,13 +7,15 @@ namespace Actors.Typed.Messaging;
 internal static class UnrelatedMessages
 {
     /// <summary>True when the message has members, and the type that it was read as knows none of them.</summary>
-    public static bool IsUnrelated(ReadOnlySpan<byte> message, Type declared, Type read, JsonSerializerOptions options)
+    public static bool IsUnrelated(ReadOnlySpan<byte> message, Type declared, object read, JsonSerializerOptions options)
     {
         var contract = options.GetTypeInfo(Nullable.GetUnderlyingType(declared) ?? declared);
+        if (contract.Kind is JsonTypeInfoKind.Union && contract.UnionDeconstructor!(read) is ({ } ofCase, { } held))
+            return IsUnrelated(message, ofCase, held, options);
         if (contract.Kind is not JsonTypeInfoKind.Object)
             return false;       // a converter or a collection decides by itself what it reads
         var discriminator = contract.PolymorphismOptions?.TypeDiscriminatorPropertyName;
-        var target = discriminator is null ? contract : options.GetTypeInfo(read);
+        var target = discriminator is null ? contract : options.GetTypeInfo(read.GetType());
         if (target.Kind is not JsonTypeInfoKind.Object || target.Properties.Any(property => property.IsExtensionData))
             return false;
 

@@ -69,6 +69,8 @@ internal static class FailingPart
                 yield return new Part(value, declared.For(value), member.Place);
         }
 
+        if (shape.Kind is ShapeKind.Union && shape.CaseOf(owner.Value) is ({ } held, { } ofCase))
+            yield return new Part(held, ofCase.For(held), owner.Place);
         if (shape.Element is not { } element)
             yield break;
         foreach (var item in shape.ItemsOf(owner.Value))

@@ -36,6 +36,9 @@ internal enum DifferenceKind
     NotRestored,
     Subtype,
 
+    /// <summary>A union was read as another of its cases.</summary>
+    OtherCase,
+
     /// <summary>JSON restores none of the fields of a value.</summary>
     Opaque,
     UnwrittenField,
@@ -50,11 +53,14 @@ internal enum DifferenceKind
 /// <param name="Read">The type that a subtype was read as.</param>
 internal readonly record struct Difference(DifferenceKind Kind, Place Place, Type? Actual = null, Type? Read = null)
 {
-    public bool IsChange => Kind is DifferenceKind.Changed or DifferenceKind.ChangedItems or DifferenceKind.NotRestored;
+    public bool IsChange =>
+        Kind is DifferenceKind.Changed or DifferenceKind.ChangedItems or DifferenceKind.NotRestored or DifferenceKind.OtherCase;
 
     /// <param name="jsonDiffers">False when both values have the same JSON. A converter may then have rounded on purpose.</param>
     public Finding ToFinding(bool jsonDiffers) => Kind switch
     {
+        DifferenceKind.OtherCase => With(
+            Severity.Loss, "would be read as another case of its union: use a base record that names each case with [JsonDerivedType]"),
         _ when IsChange && !jsonDiffers => With(
             Severity.Doubt,
             "is read back with another value: declare its exact type, check its converter, and pass a value that no longer changes; "

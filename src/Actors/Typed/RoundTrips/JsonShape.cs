@@ -40,6 +40,7 @@ internal sealed class JsonShape
         {
             ShapeKind.Dictionary => $"map({Describe(shape.Key)},{Describe(shape.Element!)})",
             ShapeKind.Sequence => $"{(shape.IsUnordered ? "set" : "list")}({Describe(shape.Element!)})",
+            ShapeKind.Union => $"union({string.Join('|', shape.Cases.Select(each => Describe(_shapes.Of(each))))})",
             _ => DescribeMembers(shape) + DescribeSubtypes(shape.Contract.PolymorphismOptions),
         };
     }

@@ -48,6 +48,12 @@ internal sealed class ValueComparison
             return DeepEquality.IsScalar(value.GetType()) ? value.GetHashCode() : 0;
         if (shape.Kind is ShapeKind.Converted)
             return JsonSerializer.Serialize(value, shape.Contract).GetHashCode();
+        if (shape.Kind is ShapeKind.Union)
+        {
+            var held = shape.CaseOf(value);
+            return Hash(held.Value, held.Shape, depth + 1);
+        }
+
         var parts = shape.Kind is ShapeKind.Object
             ? shape.Restored.Where(member => !member.MayDiffer).Select(member => Hash(member.ValueIn(value), member.Shape, depth + 1))
             : shape.ItemsOf(value).Cast<object?>().Select(item => HashItem(item, shape, depth + 1));
@@ -69,6 +75,8 @@ internal sealed class ValueComparison
                 Add(DifferenceKind.Changed, place);
             else if (shape is null or { Kind: ShapeKind.Converted })
                 CompareConverted(value, read, shape, place);
+            else if (shape.Kind is ShapeKind.Union)
+                CompareCases(value, read, shape, place);
             else
                 CompareParts(value, read, shape, place);
         }
@@ -86,6 +94,16 @@ internal sealed class ValueComparison
         var isBrokenText = value is string text && WithWholeCharacters(text).Equals(read);
         if (!areEqual)
             Add(isBrokenText ? DifferenceKind.BrokenText : DifferenceKind.Changed, place);
+    }
+
+    private void CompareCases(object value, object read, ValueShape union, Place place)
+    {
+        var own = union.CaseOf(value);
+        var other = union.CaseOf(read);
+        if (own.Shape == other.Shape)
+            Compare(own.Value, other.Value, own.Shape, place);
+        else
+            Add(DifferenceKind.OtherCase, place);
     }
 
     private void CompareParts(object value, object read, ValueShape shape, Place place)

@@ -21,6 +21,9 @@ internal enum ShapeKind
     Object,
     Sequence,
     Dictionary,
+
+    /// <summary>JSON has only the value of one of its cases.</summary>
+    Union,
 }
 
 /// <summary>The shapes of all types under one set of JSON options.</summary>
@@ -49,6 +52,8 @@ internal sealed class ValueShapes(JsonSerializerOptions options, StateFields fie
                 open.Enqueue((member.Shape, member.Place));
             foreach (var subtype in shape.Subtypes)
                 open.Enqueue((Of(subtype), next.Place));
+            foreach (var each in shape.Cases)
+                open.Enqueue((Of(each), next.Place));
         }
     }
 
@@ -59,12 +64,21 @@ internal sealed class ValueShapes(JsonSerializerOptions options, StateFields fie
         where !each.Shape.Unwritten.All(unwritten => unwritten.MayBeLock)
         select new Difference(DifferenceKind.Opaque, each.Place, each.Shape.Type).ToFinding(false) with { Severity = Severity.Doubt };
 
+    /// <summary>The first type within this one that <see cref="SupportedKinds"/> refuses, and the fix. Usually null.</summary>
+    public string? WhyUnsupported(Type type) =>
+        Within(type).Select(each => SupportedKinds.WhyRefused(each.Shape.Contract, $"{each.Place}")).FirstOrDefault(why => why is not null);
+
     private JsonTypeInfo ContractOf(Type type)
     {
         options.MakeReadOnly();     // only then does JSON complete its contracts
         var contract = options.GetTypeInfo(type);
-        var wrapsContract = contract.Kind is not JsonTypeInfoKind.None;
-        return wrapsContract && Nullable.GetUnderlyingType(type) is { } inner ? options.GetTypeInfo(inner) : contract;
+
+        // A nullable union claims to be a simple value, but names its content.
+        var wrapsContract = contract.Kind is not JsonTypeInfoKind.None || contract.ElementType is not null;
+        if (!wrapsContract || Nullable.GetUnderlyingType(type) is not { } content)
+            return contract;
+        var inner = options.GetTypeInfo(content);
+        return inner.Kind is JsonTypeInfoKind.None ? contract : inner;
     }
 }
 
@@ -81,6 +95,7 @@ internal sealed class ValueShape
         Kind = KindOf(contract);
         IsUnordered = CollectionType.Of(Type).IsUnordered;
         Subtypes = [.. contract.PolymorphismOptions?.DerivedTypes.Select(derived => derived.DerivedType) ?? []];
+        Cases = Kind is ShapeKind.Union ? [.. contract.UnionCases.Select(each => each.CaseType)] : [];
         var written = contract.Properties.Where(property => property.Get is not null)
             .Select(property => new WrittenMember(property, new Place(Type, WrittenMember.NameOf(property)), shapes))
             .OrderBy(member => member.Place.Member, StringComparer.Ordinal)
@@ -108,6 +123,8 @@ internal sealed class ValueShape
 
     public Type[] Subtypes { get; }
 
+    public Type[] Cases { get; }
+
     public WrittenMember[] Restored { get; }
 
     /// <summary>The members that JSON writes, and skips when it reads.</summary>
@@ -125,6 +142,10 @@ internal sealed class ValueShape
     /// <summary>The shape with which JSON writes this value: that of its own type, if the declared type lists it.</summary>
     public ValueShape For(object value) => Subtypes.Length > 0 && Subtypes.Contains(value.GetType()) ? _shapes.Of(value.GetType()) : this;
 
+    /// <summary>The value in a union, and the shape of its case. Both are null for an empty one.</summary>
+    public (object? Value, ValueShape? Shape) CaseOf(object union) =>
+        Contract.UnionDeconstructor!(union) is ({ } type, { } value) ? (value, _shapes.Of(type)) : default;
+
     public IList ItemsOf(object collection) =>
         Kind is ShapeKind.Dictionary ? CollectionType.EntriesOf(collection) : CollectionType.Of(collection.GetType()).ItemsOf(collection);
 
@@ -132,6 +153,7 @@ internal sealed class ValueShape
     private static ShapeKind KindOf(JsonTypeInfo contract) => contract.Kind switch
     {
         JsonTypeInfoKind.Object when contract.ElementType is null => ShapeKind.Object,
+        JsonTypeInfoKind.Union => ShapeKind.Union,
         _ when !CollectionType.Of(contract.Type).HasItems => ShapeKind.Converted,
         JsonTypeInfoKind.Enumerable => ShapeKind.Sequence,
         JsonTypeInfoKind.Dictionary => ShapeKind.Dictionary,

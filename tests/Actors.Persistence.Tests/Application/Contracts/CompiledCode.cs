@@ -26,17 +26,24 @@ internal static class CompiledCode
 
     public static LosslessJson Json { get; } = NamedJson.Create(new NamedTypeOptions());
 
-    public static Assembly Of(string source, OptimizationLevel level = OptimizationLevel.Debug)
+    public static Assembly Of(string source, OptimizationLevel level = OptimizationLevel.Debug, bool runtimeAsync = false)
     {
-        var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, optimizationLevel: level);
-        var tree = CSharpSyntaxTree.ParseText(Usings + source);
-        var compilation = CSharpCompilation.Create($"Release{Guid.NewGuid():N}", [tree], References, options);
         using var image = new MemoryStream();
-        var result = compilation.Emit(image);
+        var result = CompilationOf(source, level, runtimeAsync).Emit(image);
         Assert.True(result.Success, string.Join('\n', result.Diagnostics.Where(each => each.Severity is DiagnosticSeverity.Error)));
         image.Position = 0;
         return AssemblyLoadContext.Default.LoadFromStream(image);
     }
+
+    /// <summary>The warnings and errors of the compiler.</summary>
+    public static IEnumerable<string> ProblemsOf(string source) =>
+        from each in CompilationOf(source, OptimizationLevel.Debug, runtimeAsync: false).GetDiagnostics()
+        where each.Severity >= DiagnosticSeverity.Warning
+        select each.ToString();
+
+    /// <summary>The method <c>Program.Declare</c> of a release.</summary>
+    public static Action<ActorsBuilder> DeclarationIn(Assembly release) =>
+        release.GetType("Program")!.GetMethod("Declare")!.CreateDelegate<Action<ActorsBuilder>>();
 
     /// <summary>The contract of a value, or all those of a state machine.</summary>
     public static List<Contract> ContractsOf(Type type) => type.IsAssignableTo(typeof(IEmitsEffects))
@@ -46,4 +53,12 @@ internal static class CompiledCode
     /// <summary>Why the last release is refused after the others have served; null when it starts.</summary>
     public static string? RefusalOf(params Type[] releases) =>
         Contract.WhyMisread(ContractsOf(releases[^1]), releases[..^1].SelectMany(ContractsOf).Select(each => each.KeptFor("shop")));
+
+    private static CSharpCompilation CompilationOf(string source, OptimizationLevel level, bool runtimeAsync)
+    {
+        var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, optimizationLevel: level);
+        var language = CSharpParseOptions.Default.WithFeatures([new("runtime-async", runtimeAsync ? "on" : "off")]);
+        var tree = CSharpSyntaxTree.ParseText(Usings + source, language);
+        return CSharpCompilation.Create($"Release{Guid.NewGuid():N}", [tree], References, options);
+    }
 }

@@ -330,8 +330,7 @@ public sealed class ContractClusterTests : IAsyncLifetime
         Releases.GetOrAdd(
             replacements.Chunk(2).Aggregate(Shop, (source, pair) => source.Replace(pair[0], pair[1])), source => CompiledCode.Of(source));
 
-    private static Action<ActorsBuilder> Declare(Assembly release) =>
-        release.GetType("Program")!.GetMethod("Declare")!.CreateDelegate<Action<ActorsBuilder>>();
+    private static Action<ActorsBuilder> Declare(Assembly release) => CompiledCode.DeclarationIn(release);
 
     private static async Task<T> CallAsync<T>(DiaryApp app, Assembly release, string method) =>
         await release.GetType("Program")!.GetMethod(method)!.CreateDelegate<Func<IServiceProvider, Task<T>>>()(app.Web.Services);

@@ -12,6 +12,13 @@ public sealed class ContractRuleTests
     private const string Unmarked = "record T(Guid A);";
     private const string Marked = """[ContractChange("A")] record T(string A);""";
     private const string AsText = "[JsonConverter(typeof(JsonStringEnumConverter))]";
+    private const string Cases = "record Card(int Cents); union U(Card, string);";
+    private const string Union = Cases + "record T(U With);";
+    private const string Classified = """
+        [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))] union U(Card, Cash);
+        record Card(int Cents, int Number); record Cash(int Coins); record T(U With);
+        """;
+
     private const string Converter = """
         class C : JsonConverter<int> {
             public override int Read(ref Utf8JsonReader r, Type t, JsonSerializerOptions o) => 0;
@@ -39,6 +46,21 @@ public sealed class ContractRuleTests
         ["a rollback after a wider number"] = (["record T(int A);", "record T(long A, int B);", "record T(int A);"], null),
         ["a rollback of a meant change"] = (["record T(int A);", "[ContractChange(\"A\")] record T(int B);", "record T(int A);"], null),
         ["a type that contains itself"] = (["record T(T Next, int A);", "record T(U Next, int A); record U(T Next, int A, int B);"], null),
+        ["a new case of a union"] = ([Union, Union.Replace("string)", "string, bool)")], null),
+        ["a renamed case"] = ([Union, Union.Replace("Card", "Debit")], null),
+        ["a wider case"] = (["union U(int, string); record T(U A);", "union U(string, long); record T(U A);"], null),
+        ["a union that contains itself"] = (["union U(U[], int); record T(U A);", "union U(U[], long); record T(U A);"], null),
+        ["a new case with other members"] = ([Classified, Classified.Replace("Cash)", "Cash, Gift)") + "record Gift(int Code);"], null),
+        ["a renamed member of a case"] = ([Union, Union.Replace("Cents", "Amount")], "Card lacks the stored Cents, and has the new Amount"),
+        ["a renamed member of a renamed case"] = ([Union, Union.Replace("Card", "Debit").Replace("Cents", "Sum")], "the stored Cents"),
+        ["a renamed member of a case in a nullable union"] = (
+            [Union.Replace("U With", "U? With"), Union.Replace("U With", "U? With").Replace("Cents", "Sum")], "lacks the stored Cents"),
+        ["a renamed member of a case in a state machine"] = (
+            [Machine("""List<U>("a")""", Cases), Machine("""List<U>("a")""", Cases.Replace("Cents", "Sum"))], "lacks the stored Cents"),
+        ["a removed case"] = ([Union, Union.Replace("Card, string", "Card")], "U lacks the stored case String"),
+        ["a removed case beside a similar one"] = ([Classified, Classified.Replace("Card, Cash", "Card")], "lacks the stored case Cash"),
+        ["a case that gets a member of another one"] = ([Classified, Classified.Replace("int Coins", "int Coins, int Cents")],
+            "JSON may read the case Card of U as Cash, which has Cents now"),
         ["a renamed member"] = (["record T(int Cents);", "record T(int Amount);"],
             "the contract 'paid' has changed: T lacks the stored Cents, and has the new Amount: if it is renamed, write "
             + "[property: JsonPropertyName(\"Cents\")] before Amount, or mark T with [ContractChange(\"Cents\")] if the change is meant"),

@@ -34,6 +34,7 @@ internal static class HttpApi
         services.AddHealthChecks();
         return services
             .AddSingleton<RouteTable>()
+            .AddSingleton<RequestSpan>()
             .AddSingleton<KeyPaths>()
             .AddSingleton<IStartupFilter>(provider => provider.GetRequiredService<KeyPaths>())
             .AddSingleton<TokenStore>()

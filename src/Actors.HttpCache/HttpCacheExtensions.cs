@@ -88,7 +88,11 @@ public static class HttpCacheExtensions
             Origin.CreateClient(options, () => Origin.CreateHandler(options, name => kestrel.RequestHeaderEncodingSelector(name))),
             services.GetRequiredService<ILoggerFactory>().CreateLogger("Actors.HttpCache"));
         var cache = CacheFor(services, context => server.FetcherFor(context.Request, default).PassAsync(context), server.FetcherFor);
-        return endpoints.Map(prefix.TrimEnd('/') + "/{**path}", context => server.HasSent(context.Request) ? Origin.RefuseLoopAsync(context) : cache(context));
+        return endpoints.Map(prefix.TrimEnd('/') + "/{**path}", context =>
+        {
+            ViewerSpan.Redact(context);
+            return server.HasSent(context.Request) ? Origin.RefuseLoopAsync(context) : cache(context);
+        });
     }
 
     /// <summary>Answers hits of HTTP/1.1 on this port before the server makes a request of them, which is several times as fast.</summary>

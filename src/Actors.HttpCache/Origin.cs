@@ -35,7 +35,7 @@ internal sealed class Origin(Forwarder forwarder, Uri address, string host, Http
             AllowAutoRedirect = false,
             AutomaticDecompression = DecompressionMethods.None,
             EnableMultipleHttp2Connections = true,
-            ActivityHeadersPropagator = new ReverseProxyPropagator(DistributedContextPropagator.Current),
+            ActivityHeadersPropagator = new RedactingPropagator(new ReverseProxyPropagator(DistributedContextPropagator.Current)),
             ConnectTimeout = TimeSpan.FromSeconds(15),
             PlaintextStreamFilter = (connection, _) => new(EarlyAnswerStream.Around(connection)),
             PooledConnectionLifetime = TimeSpan.FromMinutes(1),     // only a new connection looks up the origin's name again

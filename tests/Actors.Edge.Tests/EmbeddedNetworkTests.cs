@@ -38,6 +38,12 @@ public sealed class EmbeddedNetworkTests : IDisposable
             async () => (int)(await client.GetAsync(url, limit.Token)).StatusCode is not (503 or 421));
         Assert.Equal("call 1", await client.GetStringAsync(url));
 
+        using var trace = new RecordedTrace();
+        using var forNoSite = new HttpRequestMessage(HttpMethod.Get, $"{url}ann?token=ann") { Headers = { Host = "other.test" } };
+        forNoSite.Headers.Add("traceparent", trace.Parent);
+        await client.SendAsync(forNoSite);
+        Assert.DoesNotContain("ann", Assert.Single(await trace.SpansAsync("Microsoft.AspNetCore", 1)), StringComparison.Ordinal);
+
         await app.StopAsync();
         await Assert.ThrowsAsync<HttpRequestException>(() => client.GetAsync(url));
     }

@@ -82,7 +82,7 @@ public sealed class TelemetryTests
         await site.GetAsync("/traced", ("traceparent", $"00-{Trace}-b7ad6b7169203331-01"));
         await Site.Poll.UntilAsync(() => OfTrace().Any(activity => activity.Source.Name == "Actors.HttpCache"));
         var fetch = OfTrace().First(activity => activity.Source.Name == "Actors.HttpCache");
-        Assert.EndsWith("/traced", (string)fetch.GetTagItem("url.full")!, StringComparison.Ordinal);
+        Assert.Equal("GET", fetch.GetTagItem("http.request.method"));
         Assert.Equal(200, fetch.GetTagItem("http.response.status_code"));
         await Site.Poll.UntilAsync(() => OfTrace().Any(activity =>
             activity.SpanId == fetch.ParentSpanId && (string?)activity.GetTagItem("http_cache.result") == "miss"));
@@ -92,6 +92,22 @@ public sealed class TelemetryTests
             lock (fetches)
                 return [.. fetches.Where(activity => activity.TraceId.ToString() == Trace)];
         }
+    }
+
+    [Fact]
+    public async Task Only_the_origin_has_the_URL_of_a_viewer_in_its_span()
+    {
+        using var trace = new RecordedTrace();
+        await using var site = await Site.StartAsync(Hello);
+
+        await site.GetAsync("/ann?token=ann", ("traceparent", trace.Parent));
+
+        var withUrl = Assert.Single(await trace.SpansAsync("Microsoft.AspNetCore", 2), HasUrl);
+        Assert.DoesNotContain("http_cache.result", withUrl, StringComparison.Ordinal);
+        Assert.DoesNotContain(await trace.SpansAsync("Actors.HttpCache", 1), HasUrl);
+        Assert.DoesNotContain(await trace.SpansAsync("System.Net.Http", 1), HasUrl);
+
+        static bool HasUrl(string span) => span.Contains("ann", StringComparison.Ordinal);
     }
 
     [Fact]

@@ -55,6 +55,11 @@ internal sealed class EdgeListeners : IHostLifetime
             () => Edge.Follower.Sites.Ordered, () => Edge.Follower.Sites.CertificateFiles());
         Edge.Traffic.Observe(Server.Services.GetRequiredService<IMeterFactory>());
         var viewers = Server.Services.GetRequiredService<AccessLog>().Around(Edge.ServeViewerAsync);
+        Server.Use(next => context =>
+        {
+            ViewerSpan.Redact(context);
+            return next(context);
+        });
         Server.Run(context => context.Features.Get<IConnectionItemsFeature>()!.Items.ContainsKey(FromPeer) ? ServePeerAsync(context)
             : HealthProbe.IsProbe(context.Request) ? Edge.ServeViewerAsync(context)
             : viewers(context));

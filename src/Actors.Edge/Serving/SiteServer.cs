@@ -34,7 +34,11 @@ internal sealed class SiteServer(IEdge edge, LocalSettings settings, IServicePro
         if (request.Path.Value == HealthPath)
             return (edge.IsReady ? new OwnAnswer(200, "ok") : new OwnAnswer(503, "This edge has no settings yet.")).WriteAsync(context);
         if (request.Headers.TryGetValue("CDN-Loop", out var marks) && HeaderList.Split(marks).Contains(edge.LoopMark))
+        {
+            ViewerSpan.Redact(context);
             return new OwnAnswer(508, "The origin of this distribution leads back to the edges.").WriteAsync(context);
+        }
+
         if ((request.Path.HasValue || request.PathBase.HasValue) && edge.Arrive(request, isByProxy) is { } arrival)
             return ServeAsync(context, new ViewerGate(edge, request, arrival, overrides, _time));
         return otherHosts?.Invoke(context)
@@ -79,6 +83,7 @@ internal sealed class SiteServer(IEdge edge, LocalSettings settings, IServicePro
 
     private async Task ServeAsync(HttpContext context, ViewerGate gate)
     {
+        ViewerSpan.Redact(context);
         // The first callback runs last, after the cache has added its status.
         var response = context.Response;
         response.OnStarting(() =>

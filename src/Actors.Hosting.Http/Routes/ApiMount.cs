@@ -65,6 +65,7 @@ internal sealed class ApiMount(string prefix, IServiceProvider services)
 
     private RequestDelegate Serve(ApiRoute route) => async context =>
     {
+        RequestSpan.Redact(context);
         context.Response.Headers.CacheControl = "no-cache";     // a cache may keep an answer, but must check it before each use
         try
         {

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Hosting;
 namespace Actors.Hosting.Http;
 
 /// <summary>Puts <see cref="RequestTarget.TakeKey"/> in front of all middleware of the host, so that it runs before routing.</summary>
-internal sealed class KeyPaths : IStartupFilter
+internal sealed class KeyPaths(RequestSpan span) : IStartupFilter
 {
     private readonly List<string> _prefixes = [];
 
@@ -16,7 +16,7 @@ internal sealed class KeyPaths : IStartupFilter
         app.Use(rest => context =>
         {
             RequestTarget.TakeKey(context, _prefixes);
-            RequestSpan.Redact(context, _prefixes);
+            span.RedactBelow(context, _prefixes);
             return rest(context);
         });
         next(app);

@@ -3,35 +3,41 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Actors.Hosting.Http;
 
-/// <summary>Takes keys out of the span of a request to the API. The instrumentation of an application records each URL.</summary>
-internal static class RequestSpan
+/// <summary>Takes the URL out of the span of a request to the API, because it may have keys, names and ids. The route stays.</summary>
+internal sealed class RequestSpan(RouteTable table)
 {
-    private const string PathTag = "url.path";
-    private const string QueryTag = "url.query";
+    private const string Version = "/v1/";
 
-    /// <summary>Runs before routing, so that it also covers a request that the host refuses.</summary>
+    /// <summary>What follows <see cref="Version"/> in the routes, such as <c>groups</c>.</summary>
+    private readonly HashSet<string> _resources = table.Routes
+        .Where(route => route.Path.StartsWith(Version, StringComparison.Ordinal))
+        .Select(route => FirstSegmentOf(route.Path[Version.Length..])).ToHashSet(StringComparer.OrdinalIgnoreCase);
+
+    public static void Redact(HttpContext context) =>
+        context.Features.Get<IHttpActivityFeature>()?.Activity?.SetTag("url.path", null).SetTag("url.query", null);
+
+    /// <summary>Runs before routing, for a request that the host refuses before it reaches an endpoint of the API.</summary>
     /// <param name="context">Any request of the host.</param>
     /// <param name="prefixes">Where the API is mapped.</param>
-    public static void Redact(HttpContext context, IReadOnlyList<string> prefixes)
+    public void RedactBelow(HttpContext context, IReadOnlyList<string> prefixes)
     {
-        if (context.Features.Get<IHttpActivityFeature>()?.Activity is not { IsAllDataRequested: true } span)
+        if (context.Features.Get<IHttpActivityFeature>()?.Activity is not { IsAllDataRequested: true })
             return;
-        var path = (context.Request.PathBase + context.Request.Path).Value ?? "";
-        var route = prefixes.Select(prefix => RouteIn(path, prefix)).FirstOrDefault(found => found is not null);
-        if (route?.Split('/', 4) is not [var kind, ..] parts || !(Is(kind, "groups") || Is(kind, "keyspaces")))
-            return;
-        span.SetTag(QueryTag, null);
-        if (parts is [_, _, var list, var key] && Is(list, "keys") && span.GetTagItem(PathTag) is not null)
-            span.SetTag(PathTag, path[..^key.Length] + "{key}");
+        if (prefixes.Any(prefix => IsOfApi(context.Request.Path.Value ?? "", prefix)))
+            Redact(context);
     }
 
-    /// <summary>What follows the prefix and <c>/v1/</c>. Null for another path.</summary>
-    private static string? RouteIn(string path, string prefix)
+    private static string FirstSegmentOf(string path) => path.Split('/', 2)[0];
+
+    private bool IsOfApi(string path, string prefix)
     {
-        var start = prefix + "/v1/";
+        var start = prefix + Version;
         var at = path.IndexOf(start, StringComparison.OrdinalIgnoreCase);
-        return at < 0 ? null : path[(at + start.Length)..];
-    }
+        if (at < 0)
+            return false;
 
-    private static bool Is(string segment, string name) => segment.Equals(name, StringComparison.OrdinalIgnoreCase);
+        // A base path may come first. Without a prefix, that looks like a route of the application, such as /api/v1/groups.
+        var mayBeOfApplication = at > 0 && prefix.Length == 0;
+        return !mayBeOfApplication && _resources.Contains(FirstSegmentOf(path[(at + start.Length)..]));
+    }
 }

@@ -11,7 +11,7 @@ internal readonly struct OriginCall(
     private readonly long _began = Stopwatch.GetTimestamp();
     private readonly (string Method, string Url) _request = (method, url);
     private readonly Activity? _activity = Activities.StartActivity("HTTP cache fetch", ActivityKind.Client, trace)
-        ?.SetTag("http.request.method", method).SetTag("url.full", url);
+        ?.SetTag("http.request.method", method);
 
     /// <summary>The headers of the response have arrived.</summary>
     public void Answered(int status)

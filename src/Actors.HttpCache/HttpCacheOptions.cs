@@ -35,7 +35,7 @@ public sealed class HttpCacheOptions
     public TimeSpan StaleIfUnreachable { get; set; } = TimeSpan.FromDays(1);
 
     /// <summary>
-    /// Compresses texts that the origin sends without a coding, once for each stored response: as br or gzip, whichever the client prefers.
+    /// Compresses texts that the origin sends without a coding, once for each stored response: as br, zstd or gzip.
     /// Texts of a cached origin that only pass are compressed too. Without it, the cache never changes content.
     /// </summary>
     public bool Compress { get; set; }

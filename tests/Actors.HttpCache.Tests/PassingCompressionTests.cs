@@ -75,6 +75,8 @@ public sealed class PassingCompressionTests
     [InlineData("br", "no-store", null)]
     [InlineData("gzip", "no-store", 3000)]
     [InlineData("br", "max-age=60", null)]
+    [InlineData("zstd", "no-store", null)]
+    [InlineData("zstd", "max-age=60", null)]
     public async Task Each_piece_of_a_stream_arrives_before_the_origin_sends_the_next(string coding, string control, int? length)
     {
         string[] pieces = [new('a', 999), new('b', 999), new('c', 999)];
@@ -122,6 +124,7 @@ public sealed class PassingCompressionTests
     [Theory]
     [InlineData("gzip", 20)]
     [InlineData("br", 1)]
+    [InlineData("zstd", 9)]
     public async Task An_empty_text_without_a_length_is_a_valid_body_of_its_coding(string coding, int length)
     {
         await using var site = await Site.StartAsync(
@@ -159,6 +162,7 @@ public sealed class PassingCompressionTests
         return new StreamReader(CodingOf(response) switch
         {
             "br" => new BrotliStream(body, CompressionMode.Decompress),
+            "zstd" => new ZstandardStream(body, CompressionMode.Decompress),
             "gzip" => new GZipStream(body, CompressionMode.Decompress),
             _ => body,
         });

@@ -9,19 +9,26 @@ internal sealed class BodyEncoder : IDisposable
     /// <summary><see cref="GZipStream"/> writes nothing for an empty body, which is no valid gzip.</summary>
     private static readonly byte[] EmptyGzip = Convert.FromHexString("1F8B08000000000000FF03000000000000000000");
 
+    // Windows of 2 MiB and 128 KiB. A client need not decode one of more than 8 MB (RFC 9659).
+    private static readonly ZstandardCompressionOptions StoredZstd = new() { Quality = 6, WindowLog2 = 21 };
+    private static readonly ZstandardCompressionOptions PassingZstd = new() { Quality = 1, WindowLog2 = 17 };
+
     private readonly MemoryStream _output = new();
     private readonly Stream _encoder;
     private readonly Func<ReadOnlyMemory<byte>, CancellationToken, ValueTask> _write;
 
-    /// <param name="coding"><c>br</c> or <c>gzip</c>.</param>
-    /// <param name="isStored">Only a stored body is worth the megabytes that br needs for a good ratio.</param>
+    /// <param name="coding"><c>br</c>, <c>zstd</c> or <c>gzip</c>.</param>
+    /// <param name="isStored">Only a stored body is worth the megabytes that br and zstd need for a good ratio.</param>
     /// <param name="write">Gets the compressed bytes.</param>
     public BodyEncoder(string coding, bool isStored, Func<ReadOnlyMemory<byte>, CancellationToken, ValueTask> write)
     {
         _write = write;
-        _encoder = coding == "br"
-            ? new BrotliStream(_output, isStored ? CompressionLevel.Optimal : CompressionLevel.Fastest, leaveOpen: true)
-            : new GZipStream(_output, CompressionLevel.Optimal, leaveOpen: true);
+        _encoder = coding switch
+        {
+            "br" => new BrotliStream(_output, isStored ? CompressionLevel.Optimal : CompressionLevel.Fastest, leaveOpen: true),
+            "zstd" => new ZstandardStream(_output, isStored ? StoredZstd : PassingZstd, leaveOpen: true),
+            _ => new GZipStream(_output, CompressionLevel.Optimal, leaveOpen: true),
+        };
     }
 
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)

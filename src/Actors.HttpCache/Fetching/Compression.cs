@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Actors.HttpCache.Fetching;
 
-/// <summary>Chooses a br or gzip variant for a text that the origin sends without a coding, and changes the headers to its own.</summary>
+/// <summary>Chooses a compressed variant for a text that the origin sends without a coding, and changes the headers to its own.</summary>
 /// <remarks>Each method returns the variant's coding, or null if the body stays as it is.</remarks>
 internal static class Compression
 {
@@ -21,14 +21,14 @@ internal static class Compression
     public static string? ForStored(CompressionScope scope, IHeaderDictionary request, int status, IHeaderDictionary response)
     {
         var isPersonal = HeaderList.Split(response.Vary).Intersect(Credentials, StringComparer.OrdinalIgnoreCase).Any(request.ContainsKey);
-        return Allows(scope, isPersonal, status, response) ? Choose(["br", "gzip"], request, response) : null;
+        return Allows(scope, isPersonal, status, response) ? Choose(["br", "zstd", "gzip"], request, response) : null;
     }
 
     /// <summary>Prefers gzip, because each client has an encoder of its own, and gzip does better in little memory.</summary>
     public static string? ForPassing(
         CompressionScope scope, IHeaderDictionary request, bool isPersonal, int status, IHeaderDictionary response)
     {
-        var coding = Allows(scope, isPersonal, status, response) ? Choose(["gzip", "br"], request, response) : null;
+        var coding = Allows(scope, isPersonal, status, response) ? Choose(["gzip", "zstd", "br"], request, response) : null;
         if (coding is not null)
             response.Remove("Accept-Ranges");       // a later range would have the origin's bytes
         return coding;

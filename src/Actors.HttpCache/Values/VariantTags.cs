@@ -12,11 +12,14 @@ internal static class VariantTags
     private const string Weak = "W/";
 
     private static readonly (string Text, bool IsOfWeak)[] Marks =
-        [("-edge-br", false), ("-edge-gzip", false), ("-edge-weak-br", true), ("-edge-weak-gzip", true)];
+    [
+        ("-edge-br", false), ("-edge-zstd", false), ("-edge-gzip", false),
+        ("-edge-weak-br", true), ("-edge-weak-zstd", true), ("-edge-weak-gzip", true),
+    ];
 
     private static readonly string[] Conditions = ["If-Match", "If-None-Match"];
 
-    /// <param name="coding"><c>br</c> or <c>gzip</c>.</param>
+    /// <param name="coding"><c>br</c>, <c>zstd</c> or <c>gzip</c>.</param>
     public static string Of(string tag, string coding)
     {
         var mark = tag.StartsWith(Weak, StringComparison.Ordinal) ? "-edge-weak-" : "-edge-";

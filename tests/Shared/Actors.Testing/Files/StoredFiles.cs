@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Buffers.Binary;
+using System.IO.Compression;
 using System.Text;
 
 namespace Actors.Testing;
@@ -70,15 +72,21 @@ internal static class StoredFiles
             return stored;
         using var reader = Reader(stored);
         var block = new byte[reader.Read7BitEncodedInt()];
-        using var zstd = new ZstdSharp.Decompressor();
         var length = compression switch
         {
             Lz4 => K4os.Compression.LZ4.LZ4Codec.Decode(reader.ReadBytes(size), block),
-            Zstd => zstd.Unwrap(reader.ReadBytes(size).AsSpan(), block.AsSpan()),
+            Zstd => Unpack(reader.ReadBytes(size), block),
             _ => throw new InvalidDataException($"a block has the unknown compression {compression}"),
         };
         Assert.Equal(block.Length, length);
         return block;
+    }
+
+    private static int Unpack(byte[] frame, byte[] block)
+    {
+        using var decoder = new ZstandardDecoder();
+        Assert.Equal(OperationStatus.Done, decoder.Decompress(frame, block, out _, out var written));
+        return written;
     }
 
     private static BinaryReader Reader(byte[] bytes) => new(new MemoryStream(bytes));

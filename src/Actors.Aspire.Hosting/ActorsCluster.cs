@@ -1,4 +1,5 @@
 using Aspire.Hosting.ApplicationModel;
+using Aspire.Hosting.Dotnet;
 
 namespace Aspire.Hosting;
 
@@ -13,7 +14,7 @@ public sealed class ActorsCluster : IResourceBuilder<ActorsClusterResource>
     public string Name => Resource.ClusterName;
 
     /// <summary>One resource for each node, for further settings and references. Empty while Aspire publishes.</summary>
-    public IReadOnlyList<IResourceBuilder<ProjectResource>> Nodes => Resource.Nodes;
+    public IReadOnlyList<IResourceBuilder<DotnetProjectResource>> Nodes => Resource.Nodes;
 
     /// <inheritdoc/>
     public IDistributedApplicationBuilder ApplicationBuilder => _builder.ApplicationBuilder;

@@ -1,3 +1,5 @@
+using Aspire.Hosting.Dotnet;
+
 namespace Aspire.Hosting.ApplicationModel;
 
 /// <summary>A cluster as a whole, named <c>NAME-cluster</c>. It is healthy while most of its nodes are.</summary>
@@ -10,7 +12,7 @@ public sealed class ActorsClusterResource : Resource
     public string ClusterName { get; }
 
     /// <summary>Empty while Aspire publishes.</summary>
-    internal List<IResourceBuilder<ProjectResource>> Nodes { get; } = [];
+    internal List<IResourceBuilder<DotnetProjectResource>> Nodes { get; } = [];
 
     internal List<ReferenceExpression> Seeds { get; } = [];
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Aspire.Hosting.Dotnet;
 using Aspire.Hosting.Testing;
 using PublicApiGenerator;
 using Xunit;
@@ -9,6 +10,8 @@ namespace Actors.AppHost.Tests;
 /// <remarks>It needs the ports 4051, 4052, 8081, 8082, 24051 to 24053 and 28081 to 28083.</remarks>
 public sealed class AppHostTests : IDisposable
 {
+    private const string Prices = "../../../docs/samples/Actors.Prices";
+
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("actors-aspire-");
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(5));
 
@@ -58,8 +61,8 @@ public sealed class AppHostTests : IDisposable
     public async Task Two_clusters_of_a_test_have_their_own_ports_and_folders_and_a_front_end_waits_for_its_cluster()
     {
         await using var builder = DistributedApplicationTestingBuilder.Create();
-        var shop = builder.AddActorsCluster<Projects.Actors_Prices>("shop", nodes: 1);
-        var stock = builder.AddActorsCluster<Projects.Actors_Prices>("stock", nodes: 1);
+        var shop = builder.AddActorsCluster("shop", Prices, nodes: 1);
+        var stock = builder.AddActorsCluster("stock", Prices, nodes: 1);
         shop.Nodes[0].WithExplicitStart();
         AddFrontEnd(builder, "shop").WithReference(shop).WaitFor(shop);
         var app = await builder.BuildAsync();
@@ -96,7 +99,7 @@ public sealed class AppHostTests : IDisposable
         foreach (var price in (string[])["1", "2"])
         {
             await using var builder = DistributedApplicationTestingBuilder.Create();
-            var shop = builder.AddActorsCluster<Projects.Actors_Prices>("shop", dataDirectory: _data.FullName);
+            var shop = builder.AddActorsCluster("shop", Prices, dataDirectory: _data.FullName);
             AddFrontEnd(builder, "web").WithReference(shop).WaitFor(shop);
             await using var app = await builder.BuildAsync();
             await app.StartAsync(_limit.Token);
@@ -112,8 +115,8 @@ public sealed class AppHostTests : IDisposable
     {
         var builder = DistributedApplication.CreateBuilder();
 
-        var shop = builder.AddActorsCluster<Projects.Actors_Prices>("shop", nodes: 2);
-        var stock = builder.AddActorsCluster<Projects.Actors_Prices>("stock", nodes: 2);
+        var shop = builder.AddActorsCluster("shop", Prices, nodes: 2);
+        var stock = builder.AddActorsCluster("stock", Prices, nodes: 2);
 
         Assert.Equal([4051, 4052, 8081, 8082], PortsOf(shop));
         Assert.Empty(PortsOf(stock));
@@ -149,13 +152,13 @@ public sealed class AppHostTests : IDisposable
         Assert.Equal(File.ReadAllText("PublicApi.approved.txt").TrimEnd(), api.TrimEnd(), ignoreLineEndingDifferences: true);
     }
 
-    private static IResourceBuilder<ProjectResource> AddFrontEnd(IDistributedApplicationBuilder builder, string name) => builder
-        .AddProject<Projects.Actors_Prices>(name).WithEnvironment("FrontEnd", "true")
+    private static IResourceBuilder<DotnetProjectResource> AddFrontEnd(IDistributedApplicationBuilder builder, string name) => builder
+        .AddDotnetProject(name, Prices).WithEnvironment("FrontEnd", "true")
         .WithHttpEndpoint().WithHttpHealthCheck("/healthz/ready");
 
     private ActorsCluster AddShop(IDistributedApplicationBuilder builder)
     {
-        var shop = builder.AddActorsCluster<Projects.Actors_Prices>("shop", 3, port: 24051, dashboardPort: 28081, _data.FullName);
+        var shop = builder.AddActorsCluster("shop", Prices, 3, port: 24051, dashboardPort: 28081, _data.FullName);
         AddFrontEnd(builder, "web").WithReference(shop).WaitFor(shop);
         return shop;
     }

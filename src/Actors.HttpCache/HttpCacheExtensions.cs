@@ -90,7 +90,7 @@ public static class HttpCacheExtensions
         var cache = CacheFor(services, context => server.FetcherFor(context.Request, default).PassAsync(context), server.FetcherFor);
         return endpoints.Map(prefix.TrimEnd('/') + "/{**path}", context =>
         {
-            ViewerSpan.Redact(context);
+            ViewerSpan.RemoveUrl(context);
             return server.HasSent(context.Request) ? Origin.RefuseLoopAsync(context) : cache(context);
         });
     }

@@ -39,10 +39,12 @@ public sealed class EmbeddedNetworkTests : IDisposable
         Assert.Equal("call 1", await client.GetStringAsync(url));
 
         using var trace = new RecordedTrace();
-        using var forNoSite = new HttpRequestMessage(HttpMethod.Get, $"{url}ann?token=ann") { Headers = { Host = "other.test" } };
-        forNoSite.Headers.Add("traceparent", trace.Parent);
+        using var forNoSite = new HttpRequestMessage(HttpMethod.Get, $"{url}ann?token=ann")
+        {
+            Headers = { { "Host", "other.test" }, { "traceparent", trace.Parent }, { "User-Agent", "ann" } },
+        };
         await client.SendAsync(forNoSite);
-        Assert.DoesNotContain("ann", Assert.Single(await trace.SpansAsync("Microsoft.AspNetCore", 1)), StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"ann|127\.0\.0\.1", Assert.Single(await trace.SpansAsync("Microsoft.AspNetCore", 1)));
 
         await app.StopAsync();
         await Assert.ThrowsAsync<HttpRequestException>(() => client.GetAsync(url));

@@ -57,7 +57,8 @@ internal sealed class EdgeListeners : IHostLifetime
         var viewers = Server.Services.GetRequiredService<AccessLog>().Around(Edge.ServeViewerAsync);
         Server.Use(next => context =>
         {
-            ViewerSpan.Redact(context);
+            ViewerSpan.RemoveUrl(context);
+            ViewerSpan.RemoveClient(context);
             return next(context);
         });
         Server.Run(context => context.Features.Get<IConnectionItemsFeature>()!.Items.ContainsKey(FromPeer) ? ServePeerAsync(context)

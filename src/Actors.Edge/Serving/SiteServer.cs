@@ -35,7 +35,7 @@ internal sealed class SiteServer(IEdge edge, LocalSettings settings, IServicePro
             return (edge.IsReady ? new OwnAnswer(200, "ok") : new OwnAnswer(503, "This edge has no settings yet.")).WriteAsync(context);
         if (request.Headers.TryGetValue("CDN-Loop", out var marks) && HeaderList.Split(marks).Contains(edge.LoopMark))
         {
-            ViewerSpan.Redact(context);
+            ViewerSpan.RemoveUrl(context);
             return new OwnAnswer(508, "The origin of this distribution leads back to the edges.").WriteAsync(context);
         }
 
@@ -83,7 +83,7 @@ internal sealed class SiteServer(IEdge edge, LocalSettings settings, IServicePro
 
     private async Task ServeAsync(HttpContext context, ViewerGate gate)
     {
-        ViewerSpan.Redact(context);
+        ViewerSpan.RemoveUrl(context);
         // The first callback runs last, after the cache has added its status.
         var response = context.Response;
         response.OnStarting(() =>

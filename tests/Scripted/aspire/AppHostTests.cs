@@ -10,7 +10,7 @@ namespace Actors.AppHost.Tests;
 /// <remarks>It needs the ports 4051, 4052, 8081, 8082, 24051 to 24053 and 28081 to 28083.</remarks>
 public sealed class AppHostTests : IDisposable
 {
-    private const string Prices = "../../../docs/samples/Actors.Prices";
+    private static readonly string Prices = Path.GetFullPath("../../../../../../docs/samples/Actors.Prices", AppContext.BaseDirectory);
 
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("actors-aspire-");
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(5));

@@ -6,26 +6,18 @@ namespace Actors.Carts;
 public sealed class NodeProcess : IDisposable
 {
     private readonly Process _process;
-    private readonly Thread _logging;
 
     /// <param name="commandLine">The program and its arguments.</param>
     /// <param name="log">The file for its standard error.</param>
     public NodeProcess(IReadOnlyList<string> commandLine, string log)
     {
-        var file = new FileStream(log, FileMode.Append, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
+        using var file = new FileStream(log, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
         _process = Process.Start(new ProcessStartInfo(commandLine[0], commandLine.Skip(1))
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
-            RedirectStandardError = true,
+            StandardErrorHandle = file.SafeFileHandle,
         })!;
-        _logging = new Thread(() =>
-        {
-            using (file)
-                _process.StandardError.BaseStream.CopyTo(file);
-        })
-        { IsBackground = true };
-        _logging.Start();
     }
 
     /// <summary>Sends a line, and returns the node's answer.</summary>
@@ -44,7 +36,6 @@ public sealed class NodeProcess : IDisposable
     {
         Kill();
         _process.WaitForExit();
-        _logging.Join();
         _process.Dispose();
     }
 }

@@ -15,9 +15,9 @@ internal static class Processes
         return true;
     });
 
-    public static bool Pause(int pid) => OperatingSystem.IsWindows() ? With(pid, WindowsPause.Begin) : UnixPause.Begin(pid);
+    public static bool Pause(int pid) => With(pid, OperatingSystem.IsWindows() ? WindowsPause.Begin : UnixPause.Begin);
 
-    public static bool Resume(int pid) => OperatingSystem.IsWindows() ? With(pid, WindowsPause.End) : UnixPause.End(pid);
+    public static bool Resume(int pid) => With(pid, OperatingSystem.IsWindows() ? WindowsPause.End : UnixPause.End);
 
     public static bool IsPaused(int pid) => OperatingSystem.IsWindows() ? With(pid, WindowsPause.Holds) : UnixPause.Holds(pid);
 

@@ -1,14 +1,20 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace Actors.Hosting.Http.Platform;
 
 /// <summary>Pauses a process with SIGSTOP and SIGCONT.</summary>
+[UnsupportedOSPlatform("windows")]
 internal static partial class UnixPause
 {
-    public static bool Begin(int pid) => Send(pid, OperatingSystem.IsMacOS() ? 17 : 19) == 0;
+    /// <summary>.NET has no name for SIGSTOP.</summary>
+    private static readonly PosixSignal Stop = (PosixSignal)(OperatingSystem.IsMacOS() ? 17 : 19);
 
-    public static bool End(int pid) => Send(pid, OperatingSystem.IsMacOS() ? 19 : 18) == 0;
+    public static bool Begin(Process process) => process.Signal(Stop);
+
+    public static bool End(Process process) => process.Signal(PosixSignal.SIGCONT);
 
     public static bool Holds(int pid) => OperatingSystem.IsMacOS() ? HoldsOnMac(pid) : HoldsOnLinux(pid);
 
@@ -35,9 +41,6 @@ internal static partial class UnixPause
         Span<int> info = stackalloc int[Size / sizeof(int)];
         return ReadInfo(pid, ShortInfo, 0, info, Size) == Size && info[Status] == Stopped;
     }
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Send(int pid, int signal);
 
     [LibraryImport("/usr/lib/libproc.dylib", EntryPoint = "proc_pidinfo")]
     private static partial int ReadInfo(int pid, int kind, ulong argument, Span<int> info, int size);

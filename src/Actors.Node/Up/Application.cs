@@ -21,9 +21,8 @@ internal sealed record Application(string Assembly, string Folder, int? WebPort)
     public static async Task<Application> BuildAsync(string project, int webPort, string scratch)
     {
         var (file, result) = (FileOf(project), Path.Combine(scratch, "build.result"));
-        using var build = StartDotNet(
+        var build = await RunDotNetAsync(
             "build", file, "-target:Build", "-getProperty:TargetPath,OutputType,UsingMicrosoftNETSdkWeb", $"-getResultOutputFile:{result}");
-        await build.WaitForExitAsync();
         if (build.ExitCode != 0)
             throw new CommandException(ExitCode.Usage, $"--project {project} does not build: correct the errors above");
         var built = JsonNode.Parse(await File.ReadAllTextAsync(result))!["Properties"]!;
@@ -50,11 +49,11 @@ internal sealed record Application(string Assembly, string Folder, int? WebPort)
             ? Path.GetFullPath(file)
             : throw new CommandException(ExitCode.Usage, $"--project {project}: name a project file, or a folder with exactly one");
 
-    private static Process StartDotNet(params string[] arguments)
+    private static async Task<ProcessExitStatus> RunDotNetAsync(params string[] arguments)
     {
         try
         {
-            return Process.Start("dotnet", arguments);
+            return await Process.RunAsync("dotnet", arguments);
         }
         catch (Win32Exception)
         {

@@ -33,29 +33,13 @@ internal static class NodeProgram
     /// <param name="within">Null for the time that is enough for a command.</param>
     public static async Task<CommandResult> RunAsync(IReadOnlyList<string> commandLine, string folder, TimeSpan? within = null)
     {
-        using var process = new Process { StartInfo = StartInfo(commandLine, folder) };
-        process.StartInfo.RedirectStandardOutput = true;
-        process.StartInfo.RedirectStandardError = true;
-        var error = new System.Text.StringBuilder();
-        process.ErrorDataReceived += (_, line) =>
-        {
-            if (line.Data is { } text)
-                error.Append(text).Append('\n');
-        };
-        process.Start();
-        process.BeginErrorReadLine();
-        try
-        {
-            using var limit = new CancellationTokenSource(within ?? CommandLimit);
-            var output = await process.StandardOutput.ReadToEndAsync(limit.Token);
-            await process.WaitForExitAsync(limit.Token);
-            return new CommandResult(process.ExitCode, output, error.ToString());
-        }
-        finally
-        {
-            if (!process.HasExited)
-                process.Kill();
-        }
+        var start = StartInfo(commandLine, folder);
+        start.RedirectStandardOutput = true;
+        start.RedirectStandardError = true;
+        using var limit = new CancellationTokenSource(within ?? CommandLimit);
+        var run = await Process.RunAndCaptureTextAsync(start, limit.Token);
+        limit.Token.ThrowIfCancellationRequested();
+        return new CommandResult(run.ExitStatus.ExitCode, run.StandardOutput, run.StandardError.Replace("\r\n", "\n"));
     }
 
     /// <summary>How a program is started here.</summary>
@@ -73,14 +57,8 @@ internal static class NodeProgram
 
     public static bool IsAlive(int pid)
     {
-        try
-        {
-            using var process = Process.GetProcessById(pid);
-            return true;
-        }
-        catch (ArgumentException)
-        {
-            return false;
-        }
+        var isAlive = Process.TryGetProcessById(pid, out var process);
+        process?.Dispose();
+        return isAlive;
     }
 }

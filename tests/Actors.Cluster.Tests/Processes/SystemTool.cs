@@ -18,9 +18,7 @@ internal static class SystemTool
 
     private static string? Complaint(string[] commandLine)
     {
-        using var process = Process.Start(new ProcessStartInfo(commandLine[0], commandLine.Skip(1)) { RedirectStandardError = true })!;
-        var error = process.StandardError.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0 ? null : error;
+        var run = Process.RunAndCaptureText(commandLine[0], commandLine[1..]);
+        return run.ExitStatus.ExitCode == 0 ? null : run.StandardError;
     }
 }

@@ -54,15 +54,13 @@ internal sealed record OpenSslCertificate(string Stem, OpenSslCertificate? Issue
 
     private static string Run(string folder, string program, string arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments)
+        var run = Process.RunAndCaptureText(new ProcessStartInfo(program, arguments)
         {
             WorkingDirectory = folder,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-        })!;
-        var (output, error) = (process.StandardOutput.ReadToEnd(), process.StandardError.ReadToEnd());
-        process.WaitForExit();
-        Assert.True(process.ExitCode == 0, $"{program} {arguments}: {error}");
-        return output;
+        });
+        Assert.True(run.ExitStatus.ExitCode == 0, $"{program} {arguments}: {run.StandardError}");
+        return run.StandardOutput;
     }
 }

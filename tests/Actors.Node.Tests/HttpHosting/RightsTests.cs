@@ -113,12 +113,11 @@ public sealed partial class RightsTests : IDisposable
     {
         Needs.RequireOnLinux(Environment.IsPrivilegedProcess, "root");
         await NewAsync("old", "read");
-        using var give = Process.Start("chown", ["1234:5678", TokensFile]);
-        await give.WaitForExitAsync();
+        await Process.RunAsync("chown", ["1234:5678", TokensFile]);
         await WebNode.RunAsync("token", "revoke", TokensFile, "old");
 
-        using var stat = Process.Start(new ProcessStartInfo("stat", ["-c", "%u:%g", TokensFile]) { RedirectStandardOutput = true })!;
-        Assert.Equal("1234:5678", await stat.StandardOutput.ReadLineAsync());
+        var stat = await Process.RunAndCaptureTextAsync("stat", ["-c", "%u:%g", TokensFile]);
+        Assert.Equal("1234:5678\n", stat.StandardOutput);
     }
 
     [Fact, Gate]

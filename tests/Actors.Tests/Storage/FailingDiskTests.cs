@@ -151,10 +151,8 @@ public sealed class FailingDiskTests : IDisposable
         private static string Run(string program, params string[] arguments)
         {
             Needs.RootAndMounts();
-            using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
-            var error = process.StandardError.ReadToEnd();
-            process.WaitForExit();
-            return process.ExitCode == 0 ? "" : $"{program}: {error.Trim()}";
+            var run = Process.RunAndCaptureText(program, arguments);
+            return run.ExitStatus.ExitCode == 0 ? "" : $"{program}: {run.StandardError.Trim()}";
         }
     }
 }

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 
 namespace Actors.Benchmarks;
@@ -48,7 +48,7 @@ internal static class ChildProgram
     /// <summary>Gives the child 20 s to clean up.</summary>
     public static void Terminate(Process child)
     {
-        using var terminate = Process.Start("kill", ["-TERM", child.Id.ToString(CultureInfo.InvariantCulture)]);
+        child.Signal(PosixSignal.SIGTERM);
         if (!child.WaitForExit(TimeToCleanUp))
             child.Kill();
     }

@@ -55,11 +55,7 @@ internal sealed class ServerProcess(string name, IReadOnlyList<string> commandLi
             throw new BenchmarkException($"{name} does not end: {Tail}");
     }
 
-    public void Signal(string signal)
-    {
-        using var kill = Process.Start("kill", [$"-{signal}", $"{Pid}"]);
-        kill.WaitForExit();
-    }
+    public void Signal(string signal) => Process.Run("kill", [$"-{signal}", $"{Pid}"]);
 
     public void Dispose()
     {

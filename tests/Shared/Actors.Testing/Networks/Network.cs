@@ -146,10 +146,8 @@ internal sealed record Network(string Prefix, int Count) : IDisposable
 
     private static string Ip(string arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo("ip", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var error = process.StandardError.ReadToEndAsync();
-        var output = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0 ? output : throw new IOException($"ip {arguments}: {error.Result.Trim()}");
+        var start = new ProcessStartInfo("ip", arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
+        var ip = Process.RunAndCaptureText(start);
+        return ip.ExitStatus.ExitCode == 0 ? ip.StandardOutput : throw new IOException($"ip {arguments}: {ip.StandardError.Trim()}");
     }
 }

@@ -7,11 +7,15 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from systems import LINUX, OTHER_SYSTEM, ROOT, System, assembly, main, request, until
+from systems import LINUX, OTHER_SYSTEM, ROOT, System, main, published, request, until
+
+
+def on_windows(project, extension):
+    return f"{published(project, 'win-x64', 'R:')}.{extension}"
+
 
 # Under wine 8, the runtime crashes when it finalizes a dynamic method, unless its code may stay writable.
-WINDOWS = System(
-    ["wine", r"N:\dotnet.exe"], assembly("src/Actors.Node", "R:"), DOTNET_EnableWriteXorExecute="0", DOTNET_ROOT="N:\\", WINEPATH="N:\\")
+WINDOWS = System(["wine"], on_windows("src/Actors.Node", "exe"), DOTNET_EnableWriteXorExecute="0", WINEPATH="N:\\")
 
 
 def setUpModule():
@@ -107,7 +111,7 @@ class OnWindows(unittest.TestCase):
                 until(f"the edge at {port}", lambda: "</html>" in request("/", port=port, Host="demo.edge.localhost"))
 
     def test_the_carts_come_back(self):
-        self.assertIn("cart 7 holds: apples pears", WINDOWS.run(assembly("docs/samples/Actors.Carts", "R:")))
+        self.assertIn("cart 7 holds: apples pears", WINDOWS.run(on_windows("docs/samples/Actors.Carts", "exe")))
 
     def test_the_tests_of_the_store_pass(self):
         # One test reads the sources, at the path that they had on Linux.
@@ -118,7 +122,8 @@ class OnWindows(unittest.TestCase):
 
     def xunit(self, project, name):
         runner = next(OTHER_SYSTEM.glob("dotnet/sdk/*/vstest.console.dll")).relative_to(OTHER_SYSTEM / "dotnet")
-        printed = WINDOWS.run(f"N:/{runner}", assembly(f"tests/{project}", "R:"), f"--TestCaseFilter:FullyQualifiedName~{name}")
+        printed = WINDOWS.run(
+            "N:/dotnet.exe", f"N:/{runner}", on_windows(f"tests/{project}", "dll"), f"--TestCaseFilter:FullyQualifiedName~{name}")
         print(printed)
         self.assertRegex(printed, r"Passed: +[1-9]")
 

@@ -8,6 +8,7 @@ internal sealed partial record Tool(string Executable, string Package, string In
 {
     public static readonly Tool Chromium = new("chromium", "chromium");
     public static readonly Tool Compiler = new("cc", "gcc libc6-dev");
+    public static readonly Tool Dotnet = new("dotnet", $"dotnet-sdk-{Environment.Version.ToString(fieldCount: 2)}");
     public static readonly Tool Etcd = new("etcd", "etcd-server");
     public static readonly Tool Etcdctl = new("etcdctl", "etcd-client");
     public static readonly Tool Redis = new("redis-server", "redis-server");
@@ -29,22 +30,19 @@ internal sealed partial record Tool(string Executable, string Package, string In
     /// <summary>The first version number that it prints, on whatever stream and with whatever exit code.</summary>
     public string Version(string option = "--version")
     {
-        using var process = Process.Start(new ProcessStartInfo(Path, [option]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var error = process.StandardError.ReadToEndAsync();
-        return VersionNumber().Match(process.StandardOutput.ReadToEnd() + error.Result).Value;
+        var run = Process.RunAndCaptureText(Path, [option]);
+        return VersionNumber().Match(run.StandardOutput + run.StandardError).Value;
     }
 
     /// <summary>Runs it to its end and returns what it printed.</summary>
     /// <exception cref="BenchmarkException">It failed.</exception>
     public string Run(params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo(Path, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var error = process.StandardError.ReadToEndAsync();
-        var output = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0
-            ? output
-            : throw new BenchmarkException($"'{Executable} {string.Join(' ', arguments)}' failed: {(error.Result + output).Trim()}");
+        var run = Process.RunAndCaptureText(Path, arguments);
+        if (run.ExitStatus.ExitCode == 0)
+            return run.StandardOutput;
+        var printed = run.StandardError + run.StandardOutput;
+        throw new BenchmarkException($"'{Executable} {string.Join(' ', arguments)}' failed: {printed.Trim()}");
     }
 
     [GeneratedRegex(@"\d+(\.\d+)+")]

@@ -75,7 +75,7 @@ public sealed class TelemetryPrivacyTests
         var texts = Spans().Select(TextOf).ToList();
         Assert.All(texts, text => Assert.DoesNotContain(Secret, text, StringComparison.Ordinal));
         Assert.Contains(texts, text => text.StartsWith("actors.commit", StringComparison.Ordinal));
-        Assert.Contains(texts, text => text.Contains("[http.route, /actors/v1/keyspaces/users/keys/{key}]", StringComparison.Ordinal));
+        Assert.Contains(texts, text => text.Contains("[http.route, /actors/v1/keyspaces/{keyspace}/keys/{key}]", StringComparison.Ordinal));
         Assert.Contains(texts, text => text.Contains("[url.query, ?page=2]", StringComparison.Ordinal));
 
         IEnumerable<Activity> Spans() => recorder.Ended.Where(span => span.TraceId == trace.TraceId);

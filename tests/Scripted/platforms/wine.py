@@ -37,6 +37,14 @@ def unpack(archive):
     os.chdir(*os.listdir())
 
 
+def avoid_native_reflection(project):
+    """Under wine 8, a thread overflows its stack after an exception has passed the runtime's native code."""
+    file = Path(f"{published(project, 'win-x64')}.runtimeconfig.json")
+    settings = json.loads(file.read_text())
+    settings["runtimeOptions"]["configProperties"]["Switch.System.Reflection.ForceEmitInvoke"] = True
+    file.write_text(json.dumps(settings))
+
+
 class OnWindows(unittest.TestCase):
     def setUp(self):
         os.chdir(tempfile.mkdtemp(prefix="a user ", dir=Path(os.environ["WINEPREFIX"], "drive_c")))
@@ -121,6 +129,7 @@ class OnWindows(unittest.TestCase):
         self.xunit("Actors.Node.Tests", "ToolPlatformTests")
 
     def xunit(self, project, name):
+        avoid_native_reflection(f"tests/{project}")
         runner = next(OTHER_SYSTEM.glob("dotnet/sdk/*/vstest.console.dll")).relative_to(OTHER_SYSTEM / "dotnet")
         printed = WINDOWS.run(
             "N:/dotnet.exe", f"N:/{runner}", on_windows(f"tests/{project}", "dll"), f"--TestCaseFilter:FullyQualifiedName~{name}")

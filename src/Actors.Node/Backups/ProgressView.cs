@@ -13,7 +13,7 @@ internal static class ProgressView
 
     public static async Task<T> ShowAsync<T>(Terminal terminal, Task<T> work, LatestProgress progress)
     {
-        while (await RunsAfterAsync(work, terminal.IsInteractive ? Glance : LineInterval))
+        while (await work.RunsAfterAsync(terminal.IsInteractive ? Glance : LineInterval))
         {
             if (progress.Value is not { } now)
                 continue;
@@ -25,8 +25,6 @@ internal static class ProgressView
         return await work;
     }
 
-    private static async Task<bool> RunsAfterAsync(Task work, TimeSpan time) => await Task.WhenAny(work, Task.Delay(time)) != work;
-
     private static string TextOf(RunProgress now) => $"{now.Step}: {Size(now.Bytes)} of {Size(now.TotalBytes)}";
 
     private static Task ShowStepAsync(Terminal terminal, Task work, LatestProgress progress, RunProgress shown)
@@ -37,7 +35,7 @@ internal static class ProgressView
 
         async Task FollowAsync()
         {
-            while (await RunsAfterAsync(work, Glance) && progress.Value is { } now && now.Step == shown.Step && now.Bytes >= shown.Bytes)
+            while (await work.RunsAfterAsync(Glance) && progress.Value is { } now && now.Step == shown.Step && now.Bytes >= shown.Bytes)
                 shown = now;
             if (work.IsCompleted)
                 await work;

@@ -33,7 +33,7 @@ internal static class Cli
     {
         if (arguments is [] or ["--help" or "-h" or "-?"])
         {
-            await terminal.Text.WriteAsync(CommandOverview.Text(terminal));
+            await terminal.Text.WriteAsync(CommandOverview.Text(terminal), CancellationToken.None);
             return ExitCode.Ok;
         }
 

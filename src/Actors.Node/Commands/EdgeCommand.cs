@@ -71,15 +71,20 @@ internal static class EdgeCommand
         await using var edge = EdgeServer.Build(settings);
         await StartAsync(edge, settings, end.Token);
         var address = edge.Urls.First();
-        await terminal.Error.WriteLineAsync($"serving {settings.Edge.Origin} at {address}; try: {Shell.Here.Curl} -i {address}/");
+        await terminal.Error.WriteLineAsync(
+            $"serving {settings.Edge.Origin} at {address}; try: {Shell.Here.Curl} -i {address}/", CancellationToken.None);
         if (settings.Edge.Origin is { Scheme: not "s3" } origin && await ReasonAgainstAsync(origin) is { } reason)
-            await terminal.Error.WriteLineAsync($"warning: {origin} cannot be reached now ({reason}); requests get 502 until it can");
+        {
+            await terminal.Error.WriteLineAsync(
+                $"warning: {origin} cannot be reached now ({reason}); requests get 502 until it can", CancellationToken.None);
+        }
+
         if (terminal.IsInteractive)
             await figures.ShowAsync(terminal.Screen, edge.Services.GetRequiredService<HttpCacheStatistics>(), end.Token);
         else
             await Task.Delay(Timeout.Infinite, end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (terminal.IsInteractive)
-            await terminal.Error.WriteLineAsync("finishing the responses in flight; Ctrl-C again stops at once");
+            await terminal.Error.WriteLineAsync("finishing the responses in flight; Ctrl-C again stops at once", CancellationToken.None);
         await edge.StopAsync(atOnce.Token);
     }
 
@@ -132,7 +137,7 @@ internal static class EdgeCommand
                 var answer = await Answer.OfAsync(response);
                 if (!answer.IsOk)
                     throw answer.ToException();
-                await terminal.Text.WriteLineAsync($"URLs purged: {answer.Member("purged")}");
+                await terminal.Text.WriteLineAsync($"URLs purged: {answer.Member("purged")}", CancellationToken.None);
                 return ExitCode.Ok;
             }
             catch (HttpRequestException e)

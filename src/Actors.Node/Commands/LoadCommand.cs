@@ -54,7 +54,7 @@ internal static class LoadCommand
 
     private static async Task PrintLinesAsync(Terminal terminal, Load load, Task work)
     {
-        while (await Task.WhenAny(work, Task.Delay(PlainInterval)) != work)
+        while (await work.RunsAfterAsync(PlainInterval))
             await terminal.Error.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{load.Acknowledged} lines acknowledged, {load.Rate:F0}/s"));
     }
 }

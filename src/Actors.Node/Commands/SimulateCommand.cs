@@ -83,7 +83,7 @@ internal static class SimulateCommand
             {
                 var first = Random.Shared.NextInt64(1_000_000, 1_000_000_000);
                 range = (first, first + count - 1);
-                await terminal.Error.WriteLineAsync($"--seeds {range.From}-{range.To}");
+                await terminal.Error.WriteLineAsync($"--seeds {range.From}-{range.To}", CancellationToken.None);
             }
 
             var options = new SimulationOptions
@@ -110,11 +110,15 @@ internal static class SimulateCommand
             await work;
             if (parsed.GetValue(view) is { } page)
                 await WriteViewAsync(sweep, page);
-            await terminal.Text.WriteAsync(parsed.GetValue(json) ? Json(sweep) : Text(sweep, options.TraceFile));
+            await terminal.Text.WriteAsync(parsed.GetValue(json) ? Json(sweep) : Text(sweep, options.TraceFile), CancellationToken.None);
             foreach (var never in sweep.NeverSeen)
-                await terminal.Error.WriteLineAsync($"these seeds test too little: it never happened that {never}");
+                await terminal.Error.WriteLineAsync($"these seeds test too little: it never happened that {never}", CancellationToken.None);
             if (sweep.Searches.HasTooManyUndecided)
-                await terminal.Error.WriteLineAsync($"these seeds test too little: {sweep.Searches}, and at most 1 % may be");
+            {
+                await terminal.Error.WriteLineAsync(
+                    $"these seeds test too little: {sweep.Searches}, and at most 1 % may be", CancellationToken.None);
+            }
+
             var testsTooLittle = sweep.NeverSeen.Count > 0 || sweep.Searches.HasTooManyUndecided;
             return sweep.Violations.Count > 0 || testsTooLittle ? ExitCode.Negative : ExitCode.Ok;
         });

@@ -125,7 +125,7 @@ internal sealed class Terminal
             .StartAsync(async bars =>
             {
                 var bar = bars.AddTask(title, maxValue: length);
-                while (await Task.WhenAny(work, Task.Delay(BarInterval)) != work)
+                while (await work.RunsAfterAsync(BarInterval))
                     Update();
                 Update();
                 if (work.IsCompletedSuccessfully)

@@ -16,7 +16,7 @@ internal static class OriginCommand
         {
             await using var site = ExampleOrigin.Build(parsed.GetValue(port)!.Value, parsed.GetValue(supervised));
             await site.StartAsync(stop);
-            await terminal.Error.WriteLineAsync($"serving the example site at {site.Urls.First()}");
+            await terminal.Error.WriteLineAsync($"serving the example site at {site.Urls.First()}", CancellationToken.None);
             await site.WaitForShutdownAsync(stop);
             return ExitCode.Ok;
         });

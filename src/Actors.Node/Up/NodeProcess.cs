@@ -95,7 +95,7 @@ internal sealed class NodeProcess(PlannedNode node, Action changed, ProcessStart
             exited = _exited.Task;
         }
 
-        if (await Task.WhenAny(exited, Task.Delay(limit)) != exited)
+        if (await exited.RunsAfterAsync(limit))
             Kill();
         await exited;
     }

@@ -15,7 +15,7 @@ public sealed class ZstdTests
     [InlineData("max-age=60", "gzip, deflate, br, zstd", "br")]
     [InlineData("no-store", "br, zstd", "zstd")]
     [InlineData("no-store", "gzip, deflate, br, zstd", "gzip")]
-    public async Task A_client_gets_zstd_unless_it_takes_a_coding_that_suits_the_answer_better(string control, string accepts, string coding)
+    public async Task A_client_gets_zstd_unless_another_coding_suits_better(string control, string accepts, string coding)
     {
         await using var site = await StartAsync(Site.Text(Text, control));
         for (var i = 0; i < 2; i++)

@@ -24,7 +24,7 @@ internal sealed class RecordedTrace : IDisposable
     /// <summary>The header <c>traceparent</c> for a request of this trace.</summary>
     public string Parent => $"00-{_id}-b7ad6b7169203331-01";
 
-    /// <summary>Waits for so many ended spans of a source. Each text has the name, the status and the tags as <c>[name, value]</c>.</summary>
+    /// <summary>Waits for so many ended spans of a source. Each has its name, status and tags, as <c>[name, value]</c>.</summary>
     public async Task<string[]> SpansAsync(string source, int count)
     {
         await new Poller(TimeSpan.FromMinutes(1)).UntilAsync(() => Spans().Length >= count);

@@ -1,8 +1,8 @@
 namespace Actors.Node;
 
-internal static class Waiting
+internal static class TimedWaits
 {
-    /// <summary>Waits until the work ends or the time is over. A failure of the work is left for whoever awaits it.</summary>
+    /// <summary>Waits until the work ends or the time is over. It does not throw when the work fails.</summary>
     public static async Task<bool> RunsAfterAsync(this Task work, TimeSpan time)
     {
         await work.WaitAsync(time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -58,8 +58,7 @@ public sealed class EdgeBrowserTests : IDisposable
                 _scratch.File($"browser{visit}.log"), _scratch.Path);
             await UntilListeningAsync(edge);
             browser.Start();
-            var result = await Task.WhenAny(done.Task, Task.Delay(TimeSpan.FromSeconds(60)));
-            Assert.True(result == done.Task, browser.Log + edge.Log);
+            Assert.True(await done.Task.EndsWithinAsync(TimeSpan.FromSeconds(60)), browser.Log + edge.Log);
             Assert.Equal("?images=30&length=40&places=36,4,25", await done.Task);
             browser.Kill();
             done = new TaskCompletionSource<string>();

@@ -101,7 +101,7 @@ internal static class CartPod
             }
             catch (Exception e) when (e is LeaseException or SocketException)
             {
-                await Console.Error.WriteLineAsync($"this pod cannot join yet: {e.Message}");
+                await Console.Error.WriteLineAsync($"this pod cannot join yet: {e.Message}", CancellationToken.None);
             }
         }
     }

@@ -123,7 +123,9 @@ internal sealed class FaultInjector(SimulatedCluster cluster, IReadOnlyList<int>
         if (fault.Upon is { } upon)
         {
             var moment = _moments.GetOrAdd(upon.Name, _ => new()).Task;
-            if (await Task.WhenAny(moment, Task.Delay(LongestAim)) == moment)
+            const ConfigureAwaitOptions quietly = ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing;
+            await ((Task)moment).WaitAsync(LongestAim).ConfigureAwait(quietly);
+            if (moment.IsCompleted)
                 hit = await moment;
             await Task.Delay(upon.Later);
         }

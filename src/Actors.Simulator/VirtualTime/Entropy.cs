@@ -22,8 +22,8 @@ internal sealed class Entropy(int seed)
 
     public void Fill(Span<byte> bytes)
     {
-        foreach (ref var one in bytes)
-            one = (byte)Fnv.Scramble(_state += Fnv.GoldenGamma);
+        for (var i = 0; i < bytes.Length; i++)
+            bytes[i] = (byte)Fnv.Scramble(_state += Fnv.GoldenGamma);
     }
 
     public Guid NewGuid()

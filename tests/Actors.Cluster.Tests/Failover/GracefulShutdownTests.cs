@@ -42,7 +42,7 @@ public sealed class GracefulShutdownTests(ITestOutputHelper output) : IDisposabl
             var status = (await http.SendAsync(HttpMethod.Post, $"/tallies/{tally}")).Status;
             _answers.Enqueue((tally, status));
             if (status != 200)
-                await Task.WhenAny(until, Task.Delay(500));     // the node is down
+                await until.EndsWithinAsync(TimeSpan.FromMilliseconds(500));     // the node is down
         }
     }
 

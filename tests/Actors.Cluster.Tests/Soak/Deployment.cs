@@ -66,7 +66,7 @@ internal sealed class Deployment : IDisposable
     /// <summary>Akka's split brain resolver ends a shop that was away for long. This method starts it again, as a service manager does.</summary>
     public async Task SuperviseShopsAsync(Task until)
     {
-        for (; !until.IsCompleted; await Task.WhenAny(until, Task.Delay(500)))
+        for (; !until.IsCompleted; await until.EndsWithinAsync(TimeSpan.FromMilliseconds(500)))
         {
             foreach (var shop in Shops.Where(shop => shop.IsInstalled && !shop.IsRunning))
             {

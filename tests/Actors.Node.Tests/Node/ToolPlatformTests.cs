@@ -29,7 +29,7 @@ public sealed class ToolPlatformTests : IDisposable
         using (var reader = File.OpenText(file))
         {
             replaced = Task.Run(() => SharedFile.Replace(file, "new"));
-            await Task.WhenAny(replaced, Task.Delay(200));
+            await replaced.EndsWithinAsync(TimeSpan.FromMilliseconds(200));
             Assert.Equal("old", await reader.ReadToEndAsync());
         }
 

@@ -56,7 +56,7 @@ public sealed class PlayerTests
     [Fact]
     public void A_request_is_followed_from_the_client_through_the_group_and_back()
     {
-        var run = JsonDocument.Parse(PlayerPage.Json(Play("chain"), "", "")).RootElement;
+        var run = JsonElement.Parse(PlayerPage.Json(Play("chain"), "", ""));
         var (nodes, kinds) = (Texts(run, "nodes"), Texts(run, "kinds"));
         Assert.Equal("put x = 1 from client", Texts(run, "requests").Single());
         Assert.Equal(

@@ -99,6 +99,8 @@ internal sealed class SimRun : IMembers
 
     private bool Reaches(string run) => NodeOf(run) is var node && Connects(node) && !IsPoolBlocked && !_roster[node].IsPoolBlocked;
 
+    private Task NextTickAsync() => Task.Delay(AdaptiveTimeout.Interval, _time);
+
     private async Task KeepLeaseAsync()
     {
         var reader = _node.SeparateClientOf(SimRoster.Journal, "roster", Renewer.Times.Client);
@@ -106,7 +108,7 @@ internal sealed class SimRun : IMembers
         for (; !Renewer.HasEnded; await Task.Delay(Renewer.Pause, _time).ConfigureAwait(false))
         {
             var read = reader.ReadAsync(Renewer.Ask(), AdaptiveTimeout.LongestLease);
-            while (await Task.WhenAny(read, Task.Delay(AdaptiveTimeout.Interval, _time)).ConfigureAwait(false) != read)
+            while (await Task.WhenAny(read, NextTickAsync()).ConfigureAwait(false) != read)
                 reader.Tick();
             var reply = await read.ConfigureAwait(false);
             foreach (var command in reply.Outcome is Outcome.Ok ? Renewer.OnAnswer(reply.Payload) : [])

@@ -142,7 +142,7 @@ internal static class BackupRuns
     private static async Task<long> PeakAsync(BackedUpActors cluster, params string[] command)
     {
         var (run, peak) = (cluster.RunAsync(command), cluster.Memory);
-        while (await Task.WhenAny(run, Task.Delay(200)) != run)
+        while (!await run.EndsWithinAsync(TimeSpan.FromMilliseconds(200)))
             peak = Math.Max(peak, cluster.Memory);
         await run;
         return peak;

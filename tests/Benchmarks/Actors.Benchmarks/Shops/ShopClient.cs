@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Actors.Benchmarks.Load;
 
 namespace Actors.Benchmarks.Shops;

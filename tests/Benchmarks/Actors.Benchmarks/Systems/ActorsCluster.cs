@@ -130,7 +130,7 @@ internal sealed class ActorsCluster : IElectsLeader
     {
         try
         {
-            var status = JsonDocument.Parse(await Http.GetStringAsync($"{_urls[server]}/v1/status", cancellation)).RootElement;
+            var status = JsonElement.Parse(await Http.GetStringAsync($"{_urls[server]}/v1/status", cancellation));
             return status.GetProperty("groups")[0].GetProperty("members").EnumerateArray()
                 .Any(m => NumberOf(m) == server && IsMember(m));
         }
@@ -184,7 +184,7 @@ internal sealed class ActorsCluster : IElectsLeader
     private async Task<Leadership?> LeadershipAsync(CancellationToken cancellation)
     {
         var statuses = await Task.WhenAll(_urls.Select(url => Http.GetStringAsync($"{url}/v1/status", cancellation)));
-        var leaderships = JsonDocument.Parse(statuses[0]).RootElement.GetProperty("groups").EnumerateArray().Select(LeadershipOf).ToList();
+        var leaderships = JsonElement.Parse(statuses[0]).GetProperty("groups").EnumerateArray().Select(LeadershipOf).ToList();
         if (leaderships.Count != _groups + (_shards == 0 ? Servers.Count : _shards ?? 0) || leaderships.Contains(null))
             return null;
         if (!_isDirected)

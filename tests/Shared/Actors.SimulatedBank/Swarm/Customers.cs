@@ -93,7 +93,8 @@ internal sealed class Customers(SimulatedCluster cluster, Witness witness)
     private async Task<Entries> AskTwiceAsync(SimulatedNode node, string id, IRequest<Entries> request, int number)
     {
         var first = AskAsync(node, id, request, $"{number}");
-        await Task.WhenAny(first, Task.Delay(_random.Next(2_000)));
+        await ((Task)first).WaitAsync(TimeSpan.FromMilliseconds(_random.Next(2_000)))
+            .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         var second = await AskAsync(Pick([.. cluster.Nodes]), id, request, $"{number}");
         var isSame = !first.IsCompletedSuccessfully || (await first).Numbers.SequenceEqual(second.Numbers);
         witness.Require(isSame, CountsOnce, $"{number} has two replies");

@@ -56,9 +56,8 @@ public sealed record Card(long Cents);
 public sealed class Till : Entity<TillState, TillEffect>.WithEvents<TillEvent>,
     IHandles<OpenTill, TillState>, IHandles<Look, TillState>, IHandles<Sell, Verdict>, IHandles<Spread, Verdict>, IHandles<TillMessage>
 {
-    private static int _applied;
-
-    public static int Applied => _applied;
+    /// <summary>Counts for the one till with the id "counted".</summary>
+    public static int Applied { get; private set; }
 
     protected override TillState Initial => new Shut();
 
@@ -99,7 +98,7 @@ public sealed class Till : Entity<TillState, TillEffect>.WithEvents<TillEvent>,
     protected override TillState Apply(TillState state, TillEvent change)
     {
         if (Id is "counted")
-            Interlocked.Increment(ref _applied);
+            Applied++;
         var trading = state is Trading open ? open : new Trading(0);
         return change switch
         {

@@ -23,16 +23,24 @@ namespace Actors;
 public sealed class ActorsBuilder
 {
     private bool? _directCalls;
+    private bool? _fastFailover;
+    private bool? _restrictRemoting;
+    private bool? _requireNames;
 
     internal ActorsBuilder(bool isNewApplication)
     {
         IsNewApplication = isNewApplication;
-        FastFailover = BufferedTransport = RestrictRemoting = RequireNames = FailureStatuses = isNewApplication;
+        BufferedTransport = FailureStatuses = isNewApplication;
         HealthPath = isNewApplication ? "/healthz" : null;
     }
 
     /// <summary>The entities and singletons of a dead node answer again within seconds. An evicted process needs a restart.</summary>
-    public bool FastFailover { get; set; }
+    /// <remarks>With <c>AddReplication</c>, an application with an Akka cluster must set it.</remarks>
+    public bool FastFailover
+    {
+        get => _fastFailover ?? IsNewApplication;
+        set => _fastFailover = value;
+    }
 
     /// <summary>Akka.Remote sends and receives many messages with one system call.</summary>
     /// <inheritdoc cref="TransportHosting.WithBufferedTransport" path="/remarks"/>
@@ -47,10 +55,20 @@ public sealed class ActorsBuilder
     }
 
     /// <summary>Peers cannot deploy actors or name types. So each message between nodes needs a name, or a serializer of its own.</summary>
-    public bool RestrictRemoting { get; set; }
+    /// <remarks>With <c>AddReplication</c>, you must set it.</remarks>
+    public bool RestrictRemoting
+    {
+        get => _restrictRemoting ?? IsNewApplication;
+        set => _restrictRemoting = value;
+    }
 
     /// <summary>The journal refuses a new event or snapshot that has no name and no serializer of its own. It reads all old ones.</summary>
-    public bool RequireNames { get; set; }
+    /// <remarks>With <c>AddReplication</c>, you must set it.</remarks>
+    public bool RequireNames
+    {
+        get => _requireNames ?? IsNewApplication;
+        set => _requireNames = value;
+    }
 
     /// <summary>A web request that fails in a group or an entity gets a status, and learns whether it may have counted.</summary>
     public bool FailureStatuses { get; set; }
@@ -66,6 +84,19 @@ public sealed class ActorsBuilder
     public IPayloadCodec NamedTypeCodec => Codec;
 
     internal NamedCodec Codec { get; } = new();
+
+    /// <summary>The switches that nobody has set, although Akka's own way may lose data or give a wrong answer.</summary>
+    internal IEnumerable<string> OpenSwitches(bool needsFailover)
+    {
+        if (IsNewApplication)
+            yield break;
+        if (_fastFailover is null && needsFailover)
+            yield return $"{nameof(FastFailover)}, without which a node that was frozen may answer with old state";
+        if (_requireNames is null)
+            yield return $"{nameof(RequireNames)}, without which an event or snapshot may lose members";
+        if (_restrictRemoting is null)
+            yield return $"{nameof(RestrictRemoting)}, without which a peer may name types and so run code";
+    }
 
     internal bool IsNewApplication { get; }
 

@@ -54,7 +54,7 @@ public static class ActorsHosting
     /// </summary>
     /// <param name="services">The services of the host.</param>
     /// <param name="configuration">The application's settings.</param>
-    /// <param name="configure">Declares groups, projections and entities, and turns on what <see cref="AddActors"/> has by default.</param>
+    /// <param name="configure">Declares groups, projections and entities, and sets the switches.</param>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static IServiceCollection AddReplication(
         this IServiceCollection services, IConfiguration configuration, Action<ActorsBuilder>? configure = null)

@@ -47,6 +47,7 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
             planner.AddNode();
             planner.AddJournal();
             planner.AddDeclarations();
+            planner.RequireSwitches();
         }
 
         planner.Add(() => new ContractFeature(declared, services.GetService<IHostApplicationLifetime>()));
@@ -69,7 +70,7 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
         var addsDashboard = declared.Dashboard && !_plan.Has<HttpApiFeature>();
         _mistakes.Check(() => _plan = _choice.AddTo(_plan, development: addsDashboard ? "actors.http.port = 8081" : Config.Empty));
         if (addsDashboard && _plan.Settings?.Http is not null)
-            Add(() => new HttpApiFeature(port: null, host: null, new ReplicationApiOptions()));
+            Add(() => new HttpApiFeature(port: null, host: null, new ReplicationApiOptions()) { IsImplicit = true });
         if (declared.BufferedTransport && _plan.Platform.HasSockets)
             Add(() => new AkkaSettings(builder => builder.WithBufferedTransport()));
         if (declared.IsNewApplication && _plan is { Kind: NodeKind.Node, Platform.HasSockets: true })
@@ -116,6 +117,14 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
             Add(() => new ImportFeature(database, options, _plan, akka.Hocon()));
     }
 
+    // Code may start sharding or a singleton at any time, so each Akka cluster counts.
+    private void RequireSwitches()
+    {
+        var needsFailover = (_choice.HasCluster || declared.Entities.Count > 0) && !_plan.Has<FailoverFeature>();
+        if (!IsTest && !_isTool && declared.OpenSwitches(needsFailover).ToList() is [_, ..] open)
+            _mistakes.Add($"set these to true or false in the function of AddReplication: {string.Join("; ", open)}");
+    }
+
     private void AddDirectCalls()
     {
         var hasPeers = _plan.Kind is NodeKind.Node or NodeKind.Client && HasCluster;
@@ -151,5 +160,8 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
             else if (_plan.Kind is not NodeKind.Client)
                 Add(() => new EffectFeature(handler, name, settings));
         }
+
+        if (!_isTool)
+            Add(() => new EffectHandlerCheck(declared));
     }
 }

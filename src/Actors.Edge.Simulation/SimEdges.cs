@@ -193,7 +193,7 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
 
     private async Task PublishAsync(SimHost host)
     {
-        await foreach (var change in host.Node.Control.Group.WatchWithPositionsAsync(default, null, default))
+        await foreach (var change in host.Node.Control.Group.WatchReplicaAsync(default, after: null, withPositions: true, default))
         {
             foreach (var edge in change.IsPosition ? [] : settings.Edges.Where(edge => edge.Name != Deaf))
                 host.Process.Send(edge.Name, "change", _ => this[edge.Name].Edge!.Follower.ApplyAsync(Json.Read<News>(change.Payload.Span)));

@@ -33,8 +33,7 @@ internal sealed class SwarmViewers(TestKit.Simulation simulation, ControlHistory
             _revisions.Remove(edge);        // an edge that returns after a cancelled decommission begins as a new one
         var (confirmed, hadLease) = (follower.IsFollowing ? CheckRevision(host) : 0, follower.HasLease);
         var done = Math.Max(confirmed, history.ConfirmedByAll);
-        var holding = history.Changes
-            .Where(each => each.Change.Revision <= done || (site.Asks && each.At + host.Node.Settings.Bound <= simulation.Now)).ToList();
+        var holding = history.Changes.Where(each => each.Change.Revision <= done || IsBounded(each.Change, each.At)).ToList();
         var key = holding.LastOrDefault(each => each.Change.Key is not null).Change?.Key;
         if (await SendAsync(host, path, key) is not { } response)
             return;
@@ -53,6 +52,9 @@ internal sealed class SwarmViewers(TestKit.Simulation simulation, ControlHistory
         world.Require(path != "/private" || key?.PublicKey is not null, "No Withdrawn Key After Done", $"{edge} accepted key {key?.Id}");
         ReachedIf(invalidation?.Revision > confirmed, Bounded);
         ReachedIf(!hadLease, CutOff);
+
+        bool IsBounded(Change change, TimeSpan at) =>
+            (site.Asks || change.Key is not null) && at + host.Node.Settings.Bound <= simulation.Now;
     }
 
     /// <summary>The cookies lack the id of the key, which is not signed. So one key serves under all ids.</summary>

@@ -35,6 +35,9 @@ internal sealed record NodeInfo(NodeId Name, string Http, string DataDirectory)
     /// <summary>The broadcast groups that only the node itself may send to. The API does not show them.</summary>
     public IReadOnlyList<string> OwnBroadcastGroups { get; init; } = [];
 
+    /// <summary>True when a request without a token gets only the health checks and the metrics.</summary>
+    public bool IsOnlyForMonitoring { get; init; }
+
     /// <inheritdoc cref="NodeSettings.LoopMark"/>
     public string? LoopMark { get; init; }
 

@@ -23,6 +23,9 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
     {
         var request = context.Request;
         var control = CacheControl.OfRequest(request.Headers);
+        var needsOwnPage = stored is not null && fetches.IsOnlyForOthers(stored, context, origin);
+        if (needsOwnPage)
+            stored = null;
         if (MayGetCodedRange(request, key))
         {
             if (stored is null ? fetches.IsCompressedByCache(key, request.Headers) : Compression.IsMade(stored.Headers))
@@ -47,10 +50,13 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                 var isStale = stored!.Freshness.AlwaysValidate || stored.Freshness.LeftAt(now) <= TimeSpan.Zero;
                 return FetchAsync(context, key, stored, isStale ? "stale" : "request", mayWait: stored.Freshness.MayBeShared && !control.NoCache, origin);
             case Decision.Fetch when request.Headers.Range.Count > 0 && parts.Find(key, request.Headers) is { } whole
+                    && !fetches.IsOnlyForOthers(whole, context, origin)
                     && Decisions.For(request.Method, control, FreshnessFor(origin, whole), null, now) == Decision.Serve:
                 return SendPartsAsync(context, key, whole, "partial", origin);
             case Decision.Fetch when request.Headers.Range.Count > 0 && fetches.IsPersonal(key, request.Headers):
                 return PassAsync(context, key, "uri-miss", origin);     // a fetch would bring the whole object for nobody
+            case Decision.Fetch when needsOwnPage:
+                return FetchAsync(context, key, null, "request", mayWait: false, origin);
             case Decision.Fetch when !fetches.IsUnstorable(key, request.Headers):
                 return FetchAsync(context, key, null, store.Variants(key).Count > 0 ? "vary-miss" : "uri-miss", mayWait: !control.NoCache, origin);
             case Decision.Refuse:
@@ -121,6 +127,12 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                 if (fetch.Withdrawal is { } withdrawal)
                     await withdrawal;
                 if (joined && fetch.IsSharedError && !options.Harmless.AreAllOutsideKey(context.Request.Headers, answer.Headers))
+                {
+                    mayWait = false;
+                    continue;
+                }
+
+                if (joined && fetches.IsOnlyForOthers(answer, context, origin))
                 {
                     mayWait = false;
                     continue;

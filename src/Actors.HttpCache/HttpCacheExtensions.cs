@@ -70,6 +70,10 @@ public static class HttpCacheExtensions
         });
     }
 
+    /// <inheritdoc cref="AllowSharedCacheAttribute"/>
+    public static TBuilder AllowSharedCache<TBuilder>(this TBuilder endpoint) where TBuilder : IEndpointConventionBuilder =>
+        endpoint.WithMetadata(new AllowSharedCacheAttribute());
+
     /// <summary>Sends requests below a path to another server and caches its responses. The path is sent on unchanged.</summary>
     /// <param name="prefix">Such as <c>/</c> or <c>/images</c>.</param>
     /// <param name="origin">The other server, such as <c>http://127.0.0.1:9000</c>.</param>

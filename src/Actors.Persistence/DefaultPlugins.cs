@@ -57,6 +57,10 @@ internal sealed class DefaultPlugins
         return config.GetString(SnapshotStore) == LocalStore || (hasSwitchedJournal && !plugins.HasChosenStore(config));
     }
 
+    /// <summary>Null unless the local store has snapshots, and the actors use the replicated one.</summary>
+    public static string? FolderOfIgnoredSnapshots(Config config) =>
+        config.GetString(SnapshotStore) == JournalPlugins.Replicated.SnapshotStore ? FolderWithSnapshots(config) : null;
+
     /// <exception cref="ConfigurationException">HOCON that was added after the choice would cause a loss of data.</exception>
     public void CheckAndLog(ActorSystem system)
     {

@@ -282,8 +282,8 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
         var (nothing, query) = (SkipCommand("", 0), Begin(JournalRequest.ReadAll, ""));
         query.Int64(0);
         query.Int64(0);
-        var committed = await AskAsync(left => group.SubmitAsync(nothing.Memory, timeout: left), isRead: true).ConfigureAwait(false);
-        var read = await AskAsync(left => group.QueryAsync(query.Memory, timeout: left), isRead: true).ConfigureAwait(false);
+        var committed = await AskAsync(left => group.TrySubmitAsync(nothing.Memory, timeout: left), isRead: true).ConfigureAwait(false);
+        var read = await AskAsync(left => group.TryQueryAsync(query.Memory, timeout: left), isRead: true).ConfigureAwait(false);
         return read.Index >= committed.Index ? new ByteReader(read.Payload).Int64() : null;
     }
 
@@ -343,7 +343,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     private async Task<(JournalLayout Layout, long Index)> ReadLayoutAsync()
     {
         var query = Begin(JournalRequest.ReadGroups).Memory;
-        var reply = await AskAsync(left => group.QueryAsync(query, timeout: left), isRead: true).ConfigureAwait(false);
+        var reply = await AskAsync(left => group.TryQueryAsync(query, timeout: left), isRead: true).ConfigureAwait(false);
         var layout = new ByteReader(reply.Payload);
         var groups = layout.Byte();
         JournalLayout known = layout.Remaining == 0 ? new(groups, 0, false) : new(groups, layout.Byte(), layout.Bool());
@@ -351,7 +351,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     }
 
     /// <summary>A page without events ends at the first number that is not deleted.</summary>
-    private async Task<bool> IsDeletedAsync(string id, long number) => (await ReadAsync(id, number, 0).ConfigureAwait(false)).Next > number;
+    public async Task<bool> IsDeletedAsync(string id, long number) => (await ReadAsync(id, number, 0).ConfigureAwait(false)).Next > number;
 
     /// <summary>Stores large content in parts. Small content stays as it is.</summary>
     public async ValueTask<Content> StoreAsync(ReadOnlyMemory<byte> content) =>
@@ -397,7 +397,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     }
 
     public async Task<ReadOnlyMemory<byte>> QueryAsync(ByteWriter query) =>
-        (await AskAsync(left => group.QueryAsync(query.Memory, timeout: left), isRead: true).ConfigureAwait(false)).Payload;
+        (await AskAsync(left => group.TryQueryAsync(query.Memory, timeout: left), isRead: true).ConfigureAwait(false)).Payload;
 
     private Task<GroupReply> AskAsync(Func<TimeSpan, Task<GroupReply>> ask, bool isRead) => Requests.UntilAnsweredAsync(group, ask, time, patience, isRead);
 }

@@ -70,4 +70,6 @@ internal enum JournalRequest : byte
     ReadSummaries = 78,
     ReadSummariesWithSums = 79,
     ReadEntity = 80,
+    ReadOwners = 81,
+    ReadDeletions = 82,
 }

@@ -33,6 +33,8 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     /// <summary>Snapshots may be all that is left of a journal in memory.</summary>
     private readonly bool _continuesSnapshots = DefaultPlugins.MayHaveOrphanedSnapshots(Context.System);
 
+    private readonly IgnoredSnapshots? _ignoredSnapshots = IgnoredSnapshots.In(Context.System);
+
     /// <summary>Akka.Persistence creates it, with the settings of the plugin.</summary>
     public ReplicatedJournal(Config config)
     {
@@ -57,6 +59,7 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
         ArgumentNullException.ThrowIfNull(recoveryCallback);
         if (await _data.ReaderAsync(persistenceId).ConfigureAwait(false) is not { } journal)
             return;
+        await RequireWholeRecoveryAsync(journal, persistenceId, fromSequenceNr, max).ConfigureAwait(false);
         await foreach (var stored in journal.ReplayAsync(persistenceId, fromSequenceNr, toSequenceNr, max).ConfigureAwait(false))
             recoveryCallback(await DecodeAsync(journal, stored).ConfigureAwait(false));
     }
@@ -120,6 +123,7 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
         await _pending.EndedAsync(id).ConfigureAwait(false);
         if (await _data.ReaderAsync(id).ConfigureAwait(false) is not { } journal)
             return 0;
+        await RequireWholeRecoveryAsync(journal, id, request.FromSequenceNr, request.Max).ConfigureAwait(false);
         var recovery = await journal.RecoverAsync(id, request.FromSequenceNr, request.ToSequenceNr, request.Max).ConfigureAwait(false);
         await foreach (var stored in recovery.Events.ConfigureAwait(false))
         {
@@ -129,6 +133,12 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
 
         return recovery.Highest;
     }
+
+    // A copy reads in pages, and an actor with a snapshot begins after it.
+    private Task RequireWholeRecoveryAsync(JournalClient journal, string id, long from, long max) =>
+        from <= 1 && max == long.MaxValue && _ignoredSnapshots is not null
+            ? _ignoredSnapshots.RequireWholeHistoryAsync(journal, id)
+            : Task.CompletedTask;
 
     private EncodedWrite AdaptAndEncode(WriteMessages request)
     {

@@ -23,7 +23,8 @@ public sealed class AcmeTests(ITestOutputHelper output)
 
             // The order stands still while e2 is away.
             await network.RunAsync("kill", "e2");
-            await network.RunAsync("distribution", "create", "--origin", network.Origin, "hosts=shop.test", "acme=on", "https-only=on");
+            await network.RunAsync("distribution", "create", "default-time=1d",
+                "--origin", network.Origin, "hosts=shop.test", "acme=on", "https-only=on");
             await SaysAsync("shop.test: ordering; last error: the order waits for e2", Show);
             Assert.Equal((1, 0), (pebble.Count(Order), pebble.Count(Validation)));
             var leader = (await network.Up.StatusAsync())!.Groups.Single(group => group.Name == "edges").Primary!;
@@ -85,7 +86,7 @@ public sealed class AcmeTests(ITestOutputHelper output)
             await ServesAsync("files.test");
             await StartAsync(0, isNew: true);
             await SaysAsync("files.test", () => RunAsync("distribution", "list"));
-            await RunAsync("distribution", "create", "--origin", "http://origin.test", "hosts=shop.test", "acme=on");
+            await RunAsync("distribution", "create", "default-time=1d", "--origin", "http://origin.test", "hosts=shop.test", "acme=on");
             await SaysAsync("waiting.*all members of the control group", () => RunAsync("distribution", "show", "shop.test"));
             Assert.Equal(0, pebble.Count(Order));
 
@@ -129,7 +130,7 @@ public sealed class AcmeTests(ITestOutputHelper output)
                   control = [n0, n1], disk = 0, peer-timeout = 10 s, certificates = "{{pebble.Folder}}"
                   nodes.n2 { viewers = {{At(6)}}, tls = {{At(7)}}, peers = {{At(8)}} }
                   nodes.n0 { viewers = {{At(9)}}, tls = {{At(10)}}, peers = {{At(11)}} }
-                  distributions.files { origin = "http://origin.test", hosts = files.test, certificate = acme }
+                  distributions.files { preset = static, origin = "http://origin.test", hosts = files.test, certificate = acme }
                   {{(isNew ? $"acme {pebble.Settings}" : "")}}
                 }
                 """);

@@ -18,7 +18,7 @@ public sealed class DeliveryNetworkTests(ITestOutputHelper output)
     [Fact]
     public Task Viewers_get_a_new_distribution_at_once_and_are_served_without_control_group_and_origin() => RealEdges.WithAsync(output, 2, Patient, async (network, _) =>
     {
-        var host = await network.RunAsync("distribution", "create", "--origin", network.Origin, "shield=eu");
+        var host = await network.RunAsync("distribution", "create", "default-time=1d", "--origin", network.Origin, "shield=eu");
         var news = $"http://{host}/news/a";
         var first = await network.GetAsync(1, news);
         Assert.Equal(first, await network.GetAsync(2, news));
@@ -40,7 +40,7 @@ public sealed class DeliveryNetworkTests(ITestOutputHelper output)
         {
             using var key = RSA.Create(2048);
             await File.WriteAllTextAsync(folder.File("key.pem"), key.ExportRSAPrivateKeyPem());
-            var host = await network.RunAsync("distribution", "create", "--origin", network.Origin, "signed-by=readers");
+            var host = await network.RunAsync("distribution", "create", "default-time=1d", "--origin", network.Origin, "signed-by=readers");
             var id = await network.RunAsync("distribution", "key", "add", "readers", "key.pem");
             var signed = await NodeProgram.RunAsync(folder.Path, "sign", $"http://{host}/news/a", "--key", "key.pem", "--until", "1h");
             var url = signed.Output.Trim();
@@ -83,7 +83,8 @@ public sealed class DeliveryNetworkTests(ITestOutputHelper output)
         await NodeProgram.RunAsync(certs.Path, "certs", "new", "other", "e2=127.0.0.1").SucceedsAsync();
         await RealEdges.WithAsync(output, 2, $"{Patient}, actors.tls.folder = \"{certs.File("own").Escaped()}\"", async (network, folder) =>
         {
-            var created = await NodeProgram.RunAsync(folder.Path, "distribution", "create", "--origin", network.Origin, "shield=eu", "--at", network.Up.Urls[0].Replace("http:", "https:")).SucceedsAsync();
+            var created = await NodeProgram.RunAsync(folder.Path, "distribution", "create", "default-time=1d",
+                "--origin", network.Origin, "shield=eu", "--at", network.Up.Urls[0].Replace("http:", "https:")).SucceedsAsync();
             await ShieldIsKnownAsync(network.Up.Urls[1].Replace("http:", "https:"), certs.File("own"));
             Assert.Equal(await network.GetAsync(2, $"http://{created.Output.Trim()}/news/a"), await network.GetAsync(1, $"http://{created.Output.Trim()}/news/a"));
             Assert.Equal(1, (await network.OriginRequestsAsync())["/news/a"]);
@@ -106,7 +107,7 @@ public sealed class DeliveryNetworkTests(ITestOutputHelper output)
         Needs.Chromium();
         return RealEdges.WithAsync(output, 2, Patient, async (network, _) =>
         {
-            var host = await network.RunAsync("distribution", "create", "--origin", network.Origin, "shield=eu");
+            var host = await network.RunAsync("distribution", "create", "default-time=1d", "--origin", network.Origin, "shield=eu");
             await using var browser = await Browser.StartAsync();
             var page = await browser.OpenAsync($"http://{host}/", output);
             await page.WaitForFunctionAsync("live.currentTime > 1 && film.currentTime > 1");
@@ -124,7 +125,7 @@ public sealed class DeliveryNetworkTests(ITestOutputHelper output)
         using var key = RSA.Create(2048);
         await File.WriteAllTextAsync(folder.File("key.pem"), key.ExportRSAPrivateKeyPem());
         await File.WriteAllTextAsync(folder.File("site.json"), $$"""{"origin": "{{network.Origin}}", "signed-by": "readers"}""", Encoding.Unicode);
-        var host = await network.RunAsync("distribution", "create", "--file", "site.json");
+        var host = await network.RunAsync("distribution", "create", "--preset", "static", "--file", "site.json");
         var (url, id) = ($"http://{host}/private/a%20b?size=1", await network.RunAsync("distribution", "key", "add", "readers", "key.pem"));
         string[] aws = ["env", "AWS_EC2_METADATA_DISABLED=true", "aws", "cloudfront", "sign", "--url", url, "--key-pair-id", id, "--private-key", "file://key.pem", "--date-less-than", "2099-01-01"];
         string[] own = [.. NodeProgram.Built, "sign", url, "--key", "key.pem", "--until", "1h"];
@@ -148,7 +149,8 @@ public sealed class DeliveryNetworkTests(ITestOutputHelper output)
         await NodeProgram.RunAsync(folder.Path, "certs", "new", "certificates", "a=a.test", "b=b.test").SucceedsAsync();
         foreach (var name in new[] { "a", "b" })
         {
-            await network.RunAsync("distribution", "create", "--origin", network.Origin, $"hosts={name}.test", $"certificate={name}");
+            await network.RunAsync("distribution", "create", "default-time=1d",
+                "--origin", network.Origin, $"hosts={name}.test", $"certificate={name}");
             Assert.Equal("HTTP/1.1 200 OK", await StatusByTlsAsync(network.TlsPort, $"{name}.test", "/", folder.File($"certificates/{name}.pem")));
         }
 
@@ -161,14 +163,15 @@ public sealed class DeliveryNetworkTests(ITestOutputHelper output)
         var (peers, question) = ($"http://127.0.0.1:{network.FreePort + 1}", ("Actors-Edge", "question"));
         Assert.Equal(("404", "404"), (await network.GetAsync(1, "http://b.test/report/0", question), await network.GetAsync(1, "http://b.test/v1/status")));
         Assert.Equal(("403", "403"), (await network.GetAsync($"{peers}/news/0"), await network.GetAsync($"{peers}/news/0", question, ("Host", "b.test"))));
-        await network.Up.CommandAsync("distribution", "create", "--origin", peers).FailsAsync(2);
+        await network.Up.CommandAsync("distribution", "create", "default-time=1d", "--origin", peers).FailsAsync(2);
 
         // The same listeners under a name that the check of the settings does not know.
         foreach (var (port, status) in new[] { (network.Port, "508"), (network.FreePort + 1, "403"), (new Uri(network.Up.Urls[^1]).Port, "403") })
         {
             using var relay = new TcpListener(System.Net.IPAddress.Loopback, 0);
             relay.Start();
-            var host = await network.RunAsync("distribution", "create", "--origin", $"http://{relay.LocalEndpoint}", "cache=off");
+            var host = await network.RunAsync("distribution", "create", "default-time=1d",
+                "--origin", $"http://{relay.LocalEndpoint}", "cache=off");
             var request = network.GetAsync(1, $"http://{host}/v1/status", question);
             using TcpClient from = await relay.AcceptTcpClientAsync(), to = new("127.0.0.1", port);
             _ = Task.WhenAll(from.GetStream().CopyToAsync(to.GetStream()), to.GetStream().CopyToAsync(from.GetStream()));

@@ -19,7 +19,7 @@ public sealed class EdgeAccessLogTests(ITestOutputHelper output) : IDisposable
     public Task GoAccess_reads_the_misses_hits_and_refusals_of_a_network_as_json() =>
         RealEdges.WithAsync(output, 2, $"actors.edges.access-log {{ file = \"{Log.Escaped()}\", format = json }}", async (network, _) =>
         {
-            await network.RunAsync("distribution", "create", "--origin", network.Origin, "hosts=site.test");
+            await network.RunAsync("distribution", "create", "default-time=1d", "--origin", network.Origin, "hosts=site.test");
             foreach (var host in new[] { "site.test", "site.test", "other.test" })
                 await network.GetAsync(1, $"http://{host}/clip.mp4", ("User-Agent", "a (\"b\")"));
             await network.RunAsync("stop", "e1");

@@ -7,7 +7,7 @@ public sealed class EdgeLoadTests(ITestOutputHelper output)
     [LongFact]
     public Task Six_hundred_viewers_at_twelve_edges_cause_one_request_for_a_film_and_for_each_live_part() => RealEdges.WithAsync(output, 12, "actors { edges.peer-timeout = 60 s, broadcast.edges.dissemination = plumtree }", async (network, _) =>
     {
-        var host = await network.RunAsync("distribution", "create", "--origin", network.Origin, "shield=eu");
+        var host = await network.RunAsync("distribution", "create", "default-time=1d", "--origin", network.Origin, "shield=eu");
 
         await CrowdAsync("/clip.mp4", ("Range", "bytes=700000-"));
         for (var i = 0; i < 3; i++)
@@ -26,7 +26,8 @@ public sealed class EdgeLoadTests(ITestOutputHelper output)
     {
         var seed = Chaos.Seed(output);
         await using var site = await ChangingSite.StartAsync();
-        await network.RunAsync("distribution", "create", "--origin", site.Origin, $"hosts={ChangingSite.Host}", "shield=eu", "when-cut-off=ask");
+        await network.RunAsync("distribution", "create", "default-time=1d",
+            "--origin", site.Origin, $"hosts={ChangingSite.Host}", "shield=eu", "when-cut-off=ask");
 
         var faults = BreakAsync(network, new Random(seed));
         await Task.WhenAll([faults, ChangeAsync(network, site, faults), .. network.Edges.Select(edge => ReadAsync(network, site, edge, faults))]);

@@ -175,7 +175,7 @@ public sealed class EdgeMembershipTests(ITestOutputHelper output)
         using var folder = new Scratch();
         using var network = new SeededEdges(folder) { Control = ["n1", "n2", "n3"] };
         await using var site = await ChangingSite.StartAsync();
-        network.Settings = $"actors.edges.distributions.demo {{ origin = \"{site.Origin}\", shield = eu }}";
+        network.Settings = $"actors.edges.distributions.demo {{ origin = \"{site.Origin}\", default-time = 1 d, shield = eu }}";
         foreach (var name in network.Control.Append("e1"))
             network.Start(name);
         await network.AwaitAsync("n1", "serving", "e1");
@@ -203,7 +203,8 @@ public sealed class EdgeMembershipTests(ITestOutputHelper output)
     }
 
     private static Task<CommandResult> CreateAsync(SeededEdges network, ChangingSite site) => network["n1"]
-        .CommandAsync("distribution", "create", "--origin", site.Origin, $"hosts={ChangingSite.Host}", "shield=eu").SucceedsAsync();
+        .CommandAsync("distribution", "create", "default-time=1d",
+            "--origin", site.Origin, $"hosts={ChangingSite.Host}", "shield=eu").SucceedsAsync();
 
     /// <summary>Exactly these edges confirm an invalidation, and then have the new page.</summary>
     private static async Task ConfirmedAsync(SeededEdges network, ChangingSite site, params int[] edges)

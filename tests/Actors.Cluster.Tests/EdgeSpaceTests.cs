@@ -34,7 +34,7 @@ public sealed class EdgeSpaceTests(ITestOutputHelper output)
         await RealCluster.UntilAsync("all copies are on the disk", () => Copies("*.index") == 40 * 52);
         disk.Fill();
 
-        await network.RunAsync("distribution", "create", "--origin", network.Origin, "hosts=second.test");
+        await network.RunAsync("distribution", "create", "default-time=1d", "--origin", network.Origin, "hosts=second.test");
 
         Assert.Contains("second.test", await File.ReadAllTextAsync(Path.Combine(own, "state")), StringComparison.Ordinal);
         Assert.InRange(Copies("*.data"), 20_000_000, 30_000_000);
@@ -50,7 +50,7 @@ public sealed class EdgeSpaceTests(ITestOutputHelper output)
         RealEdges.WithAsync(output, 2, $"actors.edges {{ memory = {MemoryMiB} MiB, disk = 1 GiB }}", async (network, folder) =>
         {
             await using var origin = await SizedOrigin.StartAsync();
-            await network.RunAsync("distribution", "create", "--origin", origin.Url, "hosts=site.test");
+            await network.RunAsync("distribution", "create", "default-time=1d", "--origin", origin.Url, "hosts=site.test");
             await test(network, folder);
         });
 

@@ -139,8 +139,13 @@ public sealed class EntityLookTests(EntityLookTests.Shop shop, ITestOutputHelper
         public async Task InitializeAsync()
         {
             const string Hocon = "akka.actor.ask-timeout = 60 s, akka.persistence.journal.replicated.groups = 2";
+
+            // A development node would not start without a handler for the mails.
             string[] settings =
-                [$"Actors:Address=127.0.0.1:{_ports[0]}", $"Actors:Http:Port={_ports[1]}", $"Actors:DataDirectory={_folder.File("data")}"];
+            [
+                "Actors:Cluster=shop", "Actors:Node=node", "Actors:InitialNodes:0=node", $"Actors:Seeds:0=127.0.0.1:{_ports[0]}",
+                $"Actors:Address=127.0.0.1:{_ports[0]}", $"Actors:Http:Port={_ports[1]}", $"Actors:DataDirectory={_folder.File("data")}",
+            ];
             var builder = WebApplication.CreateBuilder(new WebApplicationOptions { EnvironmentName = "Development", Args = settings });
             builder.Logging.ClearProviders();
             builder.WebHost.UseUrls("http://127.0.0.1:0");

@@ -19,9 +19,11 @@ public sealed class NetworkPageTests(ITestOutputHelper output)
             await Expect(page.Locator("#picture h3")).ToHaveTextAsync(["eu", "us"]);
 
             await page.ClickAsync("#add-distribution");
-            await SubmitAsync(page, $"origin = \"{network.Origin}\", hosts = [\"<img src=x>\"]");
+            await SubmitAsync(page, $"origin = \"{network.Origin}\"");
+            await Expect(page.Locator("#settings .bad")).ToContainTextAsync("distribution.preset is missing: choose one of application");
+            await SubmitAsync(page, $"preset = static, origin = \"{network.Origin}\", hosts = [\"<img src=x>\"]");
             await Expect(page.Locator("#settings .bad")).ToContainTextAsync("'<img src=x>', which is not a host name");
-            await ChangeAsync(page, $"origin = \"{network.Origin}\", hosts = [shop.test]");
+            await ChangeAsync(page, $"preset = static, origin = \"{network.Origin}\", hosts = [shop.test]");
             var first = await network.GetAsync(1, News);
             for (var hit = 0; hit < 3; hit++)
                 Assert.Equal(first, await network.GetAsync(1, News));

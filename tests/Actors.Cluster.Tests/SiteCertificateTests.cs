@@ -41,7 +41,7 @@ public sealed class SiteCertificateTests : IDisposable
             actors.edges {
               control = [n1], disk = 0, certificates = "."
               nodes.n1 { tls = "127.0.0.1:{{_port}}", viewers = "127.0.0.1:{{_port + 2}}", peers = "127.0.0.1:{{_port + 3}}" }
-              distributions.site { origin = "http://origin.test", hosts = site.test, certificate = n1 }
+              distributions.site { preset = static, origin = "http://origin.test", hosts = site.test, certificate = n1 }
             }
             """);
 

@@ -23,6 +23,8 @@ public class UpTests(ITestOutputHelper output)
         var after = await up.WholeAsync();
         Assert.NotEqual(Pid(before, primary), Pid(after, primary));
         Assert.Equal(0, await up.EndAsync(Signal.Terminate));
+        Assert.StartsWith("the data of this cluster is deleted at its end", up.Log, StringComparison.Ordinal);
+        Assert.Contains("stopping all nodes\nthe data is deleted;", up.Log, StringComparison.Ordinal);
         Assert.All(after.Nodes, node => Assert.False(NodeProgram.IsAlive(node.Pid), $"{node.Name} still runs"));
     });
 

@@ -11,9 +11,11 @@ public sealed class PathFormTests
     [InlineData("/%40ann*", "/@ann/a", "405")]
     [InlineData("/a?b", "/a%2bb", "405")]
     [InlineData("/café/*", "/caf%c3%a9/a", "405")]
-    [InlineData("/a/b", "/a%2Fb", "200")]
-    [InlineData("/@ann", "/%2540ann", "200")]
-    public void A_guard_acts_on_each_spelling_but_an_escaped_slash_stays_text(string pattern, string path, string status)
+    [InlineData("/a/b", "/a%2Fb", "405")]
+    [InlineData("/@ann", "/%2540ann", "405")]
+    [InlineData("/a/b", "/A/b", "405")]
+    [InlineData("/a/b", "/a/bc", "200")]
+    public void A_guard_acts_on_each_spelling(string pattern, string path, string status)
     {
         using var network = new TestNetwork($$"""methods = all, behaviors = [{ path = "{{pattern}}", methods = [GET] }]""");
 

@@ -58,7 +58,8 @@ public sealed class PersonalAnswerTests
     [InlineData("0 s", "public", "fwd=uri-miss; fwd-status=200; collapsed", 200, false)]
     [InlineData("1 h", "public", "fwd=partial", 206, false)]
     [InlineData("1 h", "public", "hit; ttl=9", 200, true)]
-    [InlineData("0 s", "max-age=60", "hit; ttl=9", 200, true)]
+    [InlineData("0 s", "max-age=60", "hit; ttl=9", 200, false)]
+    [InlineData("0 s", "public, max-age=60", "hit; ttl=9", 200, true)]
     [InlineData("0 s", "max-age=0", "fwd=uri-miss; fwd-status=200; stored", 200, true)]
     [InlineData("0 s", "private", "fwd=bypass", 200, true)]
     public void An_edge_takes_no_copy_from_an_older_edge_that_may_be_personal(

@@ -92,6 +92,7 @@ public sealed class SignatureTests : IDisposable
                 signed.Replace("Expires=", "Expires=99999999"), signed + "&more", signed + "&Policy=e30_", _signer.Sign(Url, SimClock.Start), _signer.Sign("http://site.test/@staff/a", Soon),
                 _signer.Sign(Url, Folder with { From = Soon }), _signer.Sign(Url, Folder with { Viewers = IPNetwork.Parse("198.51.100.0/24") }),
                 _signer.Sign(Url, Folder with { Resource = "http://other.test/*" }), "/%40staff/a", "//private/a", "/private%2Fa", "/a/..;/private/a",
+                "/Private/a", "/PRIVATE/a", "/%50rivate/a", "/@Staff/a",
             ],
             url => Assert.Equal("403", _network.Get("e1", url)));
         Assert.Equal("403", _network.Get("e1", _signer.Sign(Url, SimClock.Start), Cookies(Folder)));
@@ -99,10 +100,42 @@ public sealed class SignatureTests : IDisposable
         Assert.Empty(_network.Asked);
     }
 
-    [Fact, Gate]
-    public void A_withdrawn_key_ends_at_once_and_with_the_lease_at_a_cut_off_edge()
+    [Fact]
+    public void Another_spelling_of_a_path_passes_none_of_its_guards()
     {
-        _network.Set("when-cut-off = ask");
+        _network.Set("""
+            methods = all
+            behaviors = [
+              { path = "/tls/*", https-only = on }, { path = "/read/*", methods = [GET, HEAD] }, { path = "/live/*", cache = off }
+            ]
+            """);
+
+        Assert.NotNull(_network.Send("e1", "GET", "/TLS/a").Headers.Location);
+        Assert.Equal(HttpStatusCode.MethodNotAllowed, _network.Send("e1", "DELETE", "/Read/a").StatusCode);
+        Assert.Empty(_network.Asked);
+        Assert.Equal("old", _network.Get("e1", "/Live/a"));
+        _network.Content = "new";
+        Assert.Equal("new", _network.Get("e1", "/Live/a"));
+    }
+
+    [Fact, Gate]
+    public void A_cut_off_edge_serves_private_content_beyond_its_lease_if_it_may_trust_its_keys()
+    {
+        _network.Set("keys-when-cut-off = trust");
+        _network.Warm(_signer.Sign(Url, Soon));
+        _network.Cut("e2");
+
+        _network.Wait(15);
+
+        Assert.Equal("old", _network.Get("e2", _signer.Sign(Url, Soon)));
+    }
+
+    [Theory, Gate]
+    [InlineData("serve")]
+    [InlineData("ask")]
+    public void A_withdrawn_key_ends_at_once_and_with_the_lease_at_a_cut_off_edge(string whenCutOff)
+    {
+        _network.Set($"when-cut-off = {whenCutOff}");
         _network.Cut("e2");
 
         _network.Change(control => control.WithdrawKeyAsync("K1"));

@@ -60,7 +60,7 @@ public sealed class SpellingTests
         var latest = await control.FindAsync(TestNetwork.Host);
         var edition = latest.Distribution!.Current! with { Json = Parse(settings).ToJsonString() };
         var request = new ControlRequest(ControlOperation.Set, TestNetwork.Host) { Revision = latest.Revision, Edition = edition };
-        return Json.Read<Change>((await control.Group.SubmitAsync(Json.Write(request), control.Token, null)).Payload.Span);
+        return Json.Read<Change>((await control.Group.TrySubmitAsync(Json.Write(request), control.Token, null)).Payload.Span);
     }
 
     private static JsonObject Parse(string settings) => SettingsDocument.Parse($"origin = \"http://first\"\n{settings}");

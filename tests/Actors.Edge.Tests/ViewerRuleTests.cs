@@ -14,7 +14,7 @@ public sealed class ViewerRuleTests
         await using var edge = await TestEdge.StartAsync("""preset = application, bypass-cookies = [id, "session.*"]""");
         edge.Origin = context =>
         {
-            context.Response.Headers.CacheControl = "s-maxage=31536000";
+            context.Response.Headers.CacheControl = "public, s-maxage=31536000";
             return context.Response.WriteAsync($"for {context.Request.Headers.Cookie}");
         };
         string[] cookies = ["id=1", "theme=dark", "a=1; session.0=2", "theme=id", "id=3"];

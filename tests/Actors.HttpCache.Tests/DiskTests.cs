@@ -63,17 +63,33 @@ public sealed class DiskTests : IDisposable
         Assert.Equal(expected, requests);
     }
 
+    [Theory]
+    [InlineData("public, max-age=60", false)]
+    [InlineData("max-age=60", true)]
+    [InlineData("s-maxage=60", true)]
+    [InlineData("public, max-age=0", true)]
+    [InlineData("public, no-cache, max-age=60", true)]
+    public void An_edge_keeps_a_copy_from_laxer_rules_only_if_it_is_for_anybody(string control, bool isDropped)
+    {
+        var now = DateTimeOffset.UnixEpoch;
+        var freshness = Freshness.Of(200, new HeaderDictionary { ["Cache-Control"] = control }, now, now);
+
+        Assert.Equal(isDropped, Storability.MayBePersonalIfLegacy(200, freshness));
+    }
+
     [Theory, Gate]
     [InlineData(true, "public, max-age=0", null, false)]
     [InlineData(true, "no-cache, max-age=60", null, false)]
     [InlineData(true, "no-cache", 60, false)]
     [InlineData(true, null, null, false)]
     [InlineData(true, null, 0, false)]
-    [InlineData(true, null, 60, true)]
-    [InlineData(true, "max-age=60", null, true)]
+    [InlineData(true, null, 60, false)]
+    [InlineData(true, "max-age=60", null, false)]
+    [InlineData(true, "public, max-age=60", null, false)]
+    [InlineData(false, "max-age=60", null, true)]
     [InlineData(false, "no-cache", null, true)]
     [InlineData(false, null, null, true)]
-    public async Task Only_legacy_copies_that_may_be_personal_are_dropped(bool isLegacy, string? control, int? defaultTime, bool isKept)
+    public async Task An_application_drops_each_copy_from_laxer_rules(bool isLegacy, string? control, int? defaultTime, bool isKept)
     {
         byte[] content = [(byte)'a'];
         var behavior = new HttpCacheBehavior { DefaultTime = defaultTime * TimeSpan.FromSeconds(1) };

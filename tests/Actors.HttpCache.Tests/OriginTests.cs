@@ -90,7 +90,8 @@ public sealed class OriginTests
         await using var site = await Site.StartRawAsync((head, stream) =>
         {
             request = head;
-            return WriteAsync(stream, "HTTP/1.1 200 OK\r\nConnection: A, close\r\nA: 1\r\nB: 2\r\nKeep-Alive: 5\r\nCache-Control: max-age=60\r\nContent-Length: 0\r\n\r\n");
+            return WriteAsync(stream, "HTTP/1.1 200 OK\r\nConnection: A, close\r\nA: 1\r\nB: 2\r\nKeep-Alive: 5\r\n"
+                + "Cache-Control: public, max-age=60\r\nContent-Length: 0\r\n\r\n");
         });
         foreach (var method in new[] { HttpMethod.Get, HttpMethod.Get, HttpMethod.Options })
         {

@@ -50,7 +50,7 @@ public sealed class PassingCompressionTests
             context =>
             {
                 context.Response.Headers.Vary = vary;
-                return Answer("text/html", "max-age=60")(context);
+                return Answer("text/html", "public, max-age=60")(context);
             },
             options => options.Compress = true);
         using var personal = await site.ResponseAsync("/", ("Accept-Encoding", "br"), ("Cookie", "id=1"));

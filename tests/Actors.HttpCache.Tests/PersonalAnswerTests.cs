@@ -16,8 +16,10 @@ public sealed class PersonalAnswerTests
     [InlineData("public, max-age=0", null, "b")]
     [InlineData("no-cache, max-age=60", null, "b")]
     [InlineData("max-age=60", Key, "b")]
-    [InlineData("max-age=60", null, "a")]
-    public async Task An_application_shares_a_personal_answer_only_by_a_stated_lifetime(string? control, string? vary, string expected)
+    [InlineData("max-age=60", null, "b")]
+    [InlineData("s-maxage=60", null, "b")]
+    [InlineData("public, max-age=60", null, "a")]
+    public async Task An_application_shares_a_personal_answer_only_if_it_is_public(string? control, string? vary, string expected)
     {
         await using var site = await Site.StartCachedApplicationAsync(app => app.Run(context =>
         {
@@ -48,6 +50,61 @@ public sealed class PersonalAnswerTests
                 return next(context);
             });
         Assert.Equal(["a", "b"], [(await site.GetAsync("/", (header, "en"))).Text, (await site.GetAsync("/", (header, "en"))).Text]);
+    }
+
+    [Theory]
+    [InlineData("text/html", "max-age=60", "a")]
+    [InlineData("application/problem+json", "max-age=60", "a")]
+    [InlineData("text/html", "public, max-age=60", "-")]
+    [InlineData("image/png", "max-age=60", "-")]
+    public async Task A_user_gets_no_page_that_was_stored_for_strangers_and_it_stays_for_them(string type, string control, string expected)
+    {
+        await using var site = await Site.StartAsync(context =>
+        {
+            context.Response.Headers.CacheControl = control;
+            context.Response.ContentType = type;
+            return context.Response.WriteAsync(context.Request.Headers.Cookie.FirstOrDefault() ?? "-");
+        });
+        await site.GetAsync("/");
+        await site.AdvanceAsync(1);
+
+        Assert.Equal(expected, (await site.GetAsync("/", ("Cookie", "a"))).Text);
+
+        var requests = site.Requests;
+        Assert.Equal(("-", requests), ((await site.GetAsync("/")).Text, site.Requests));
+    }
+
+    [Theory]
+    [InlineData(true, false, "b")]
+    [InlineData(false, false, "b")]
+    [InlineData(true, true, "a")]
+    [InlineData(false, true, "a")]
+    public async Task A_public_answer_to_a_signed_in_user_is_shared_only_on_request(bool signsInFirst, bool allows, string expected)
+    {
+        await using var site = await Site.StartCachedApplicationAsync(
+            app =>
+            {
+                if (!signsInFirst)
+                    app.Use(SignInAsync);
+                var endpoint = app.MapGet("/", context =>
+                {
+                    context.Response.Headers.CacheControl = "public, max-age=60";
+                    return SendAsync(context, context.User.Identity!.Name);
+                });
+                if (allows)
+                    endpoint.AllowSharedCache();
+            },
+            before: signsInFirst ? SignInAsync : null);
+        await site.GetAsync("/", ("Cookie", "a"));
+        await site.AdvanceAsync(1);
+
+        Assert.Equal(expected, (await site.GetAsync("/", ("Cookie", "b"))).Text);
+
+        static Task SignInAsync(HttpContext context, RequestDelegate next)
+        {
+            context.User = new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Name, context.Request.Headers.Cookie!)], "Cookie"));
+            return next(context);
+        }
     }
 
     [Fact, Gate]

@@ -116,6 +116,30 @@ public sealed class DefaultPluginTests : IDisposable
         });
     }
 
+    [Fact, Gate]
+    public async Task An_actor_with_deleted_events_does_not_recover_until_its_local_snapshot_is_imported()
+    {
+        var local = JournalPlugins.Replicated with { SnapshotStore = $"{Store}.local" };
+        await RunAsync(akka => Ignoring(akka).AddHocon($"{Store}.plugin = {Store}.local", HoconAddMode.Prepend), async system =>
+        {
+            await TellAsync(system, "cut", "tea", Notes.Save, "milk");
+            await TellAsync(system, "whole", "salt");
+            await (await PersistenceGroups.Of(system).DataOf(local.Journal).WriterAsync("cut")).DeleteAsync("cut", 1);
+        });
+
+        await RunAsync(Ignoring, async system =>
+        {
+            Assert.Equal("salt oil", await TellAsync(system, "whole", "oil"));
+            var recovery = new PluginClient(system, local, CancellationToken.None).ReplayAsync("cut", 1, long.MaxValue, long.MaxValue);
+            Assert.Contains("'cut' has deleted events and no replicated snapshot", $"{await Record.ExceptionAsync(() => recovery)}");
+            await JournalCopy.CopyAsync(system, Source.From(["cut"]), local, JournalPlugins.Replicated);
+            Assert.Equal("tea milk oil", await TellAsync(system, "cut", "oil"));
+        });
+
+        AkkaConfigurationBuilder Ignoring(AkkaConfigurationBuilder akka) =>
+            akka.AddHocon(Own, HoconAddMode.Prepend).WithReplicatedPersistence();
+    }
+
     [Theory, Gate]
     [InlineData(true, $"{Journal}.plugin was replaced by Akka's default")]
     [InlineData(false, $"{Store}.local.dir is set too late")]

@@ -38,7 +38,7 @@ public sealed class DevelopmentNodeTests : IDisposable
             await AwaitCountAsync(host.Services, run);
             var replication = system.GetReplication();
             foreach (var map in new[] { replication.Group(new GroupId("stock")), replication.Keyspace("orders").Keys })
-                Assert.Equal(run, (await new KeyValueClient(map).IncrementAsync("runs"u8.ToArray(), timeout: Patience)).Number);
+                Assert.Equal(run, (await new KeyValueClient(map).TryIncrementAsync("runs"u8.ToArray(), timeout: Patience)).Number);
             using var http = new HttpClient();
             Assert.Contains("<html", await http.GetStringAsync($"http://127.0.0.1:{port}/"));
             Assert.Contains("stock", await http.GetStringAsync($"http://127.0.0.1:{port}/v1/status"));
@@ -71,8 +71,8 @@ public sealed class DevelopmentNodeTests : IDisposable
         foreach (var keyspace in system.GetReplication().Keyspaces)
         {
             var keys = new KeyValueClient(system.GetReplication().Keyspace(keyspace).Keys);
-            Assert.Equal(1, (await keys.IncrementAsync("eu/ann"u8.ToArray(), timeout: Patience)).Number);
-            Assert.Equal(1, (await keys.IncrementAsync("us/bob"u8.ToArray(), timeout: Patience)).Number);
+            Assert.Equal(1, (await keys.TryIncrementAsync("eu/ann"u8.ToArray(), timeout: Patience)).Number);
+            Assert.Equal(1, (await keys.TryIncrementAsync("us/bob"u8.ToArray(), timeout: Patience)).Number);
         }
 
         Assert.Null(ReplicationHealth.Placement(system).Description);

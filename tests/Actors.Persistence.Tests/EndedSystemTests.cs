@@ -24,14 +24,14 @@ public sealed class EndedSystemTests : JournalNode
         var (group, keyspace, admin) = (Replication.Group("keys"), Replication.Keyspace("orders"), IHostedNode.Of(Sys).Node.Admin);
         var (projections, journal, news) = (Sys.GetProjections(), await JournalAsync("cart"), Sys.GetBroadcast().Group("news"));
         var (typed, entity) = (new TypedGroup<string, string>(Replication.Group("echo")), SilentActor());
-        (await new KeyValueClient(keyspace.Keys).PutAsync("k", "v")).EnsureSuccess();
+        (await new KeyValueClient(keyspace.Keys).TryPutAsync("k", "v")).EnsureSuccess();
         await Sys.Terminate();
 
         Func<Task>[] calls =
         [
-            async () => (await group.SubmitAsync(new byte[1], timeout: Hour)).EnsureSuccess(),
-            async () => (await group.QueryAsync(new byte[1], timeout: Hour)).EnsureSuccess(),
-            async () => (await new KeyValueClient(keyspace.Keys).PutAsync("k", "v", timeout: Hour)).EnsureSuccess(),
+            async () => (await group.TrySubmitAsync(new byte[1], timeout: Hour)).EnsureSuccess(),
+            async () => (await group.TryQueryAsync(new byte[1], timeout: Hour)).EnsureSuccess(),
+            async () => (await new KeyValueClient(keyspace.Keys).TryPutAsync("k", "v", timeout: Hour)).EnsureSuccess(),
             () => typed.SubmitAsync("a", timeout: Hour),
             () => group.WatchAsync(default, null, default).ToListAsync().AsTask(),
             () => group.WatchAsync(default, 1, default).ToListAsync().AsTask(),
@@ -52,7 +52,7 @@ public sealed class EndedSystemTests : JournalNode
         }
 
         Assert.Empty(await Replication.StatusAsync(Hour).WaitAsync(Limit));
-        Assert.Equal(BroadcastResult.NotAMember, (await news.BroadcastAsync(new byte[1]).WaitAsync(Limit)).Result);
+        Assert.Equal(BroadcastResult.NotAMember, (await news.TryBroadcastAsync(new byte[1]).WaitAsync(Limit)).Result);
         Assert.Empty((await news.MembersAsync().WaitAsync(Limit)).Members);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => news.ListenAsync().ToListAsync().AsTask().WaitAsync(Limit));
         await Assert.ThrowsAsync<AskTimeoutException>(() => entity.AskRepeating<string>("a", Hour).WaitAsync(Limit));
@@ -74,7 +74,8 @@ public sealed class EndedSystemTests : JournalNode
 
         await Sys.Terminate();
 
-        await Task.WhenAll(watch, listening).WaitAsync(Limit);
+        await listening.WaitAsync(Limit);
+        Assert.Equal(Outcome.Unavailable, await OutcomeAsync(watch));
         await Assert.ThrowsAsync<OperationFailedException>(() => shardWatch.WaitAsync(Limit));
         Assert.Equal(Outcome.Unavailable, await OutcomeAsync(query));
         await Assert.ThrowsAsync<AskTimeoutException>(() => ask.WaitAsync(Limit));

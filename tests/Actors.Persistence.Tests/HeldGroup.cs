@@ -27,15 +27,16 @@ internal sealed class HeldGroup(IReplicatedGroup group, Task release) : TimeProv
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
         base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
 
-    public async Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
+    public async Task<GroupReply> TrySubmitAsync(
+        ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
     {
-        var reply = await group.SubmitAsync(command, token, timeout);
+        var reply = await group.TrySubmitAsync(command, token, timeout);
         await release;
         return reply;
     }
 
-    public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
-        (Reader ?? group).QueryAsync(query, mode, timeout);
+    public Task<GroupReply> TryQueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
+        (Reader ?? group).TryQueryAsync(query, mode, timeout);
 
     public IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) =>
         group.WatchAsync(prefix, after, cancellation);

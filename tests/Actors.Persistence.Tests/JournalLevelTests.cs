@@ -95,8 +95,8 @@ public sealed class JournalLevelTests
         _group.RaiseLevel(2);
         await _journal.WriteAsync("cart", 1, [(Large, [])]);
         var firstPart = _group.Commands[0];
-        await _group.SubmitAsync(firstPart);
-        await _group.SubmitAsync(firstPart);
+        await _group.TrySubmitAsync(firstPart);
+        await _group.TrySubmitAsync(firstPart);
         await _journal.DeleteAsync("cart", 1);
         Assert.True(HasSecret());       // their clients may still be sending
 

@@ -171,7 +171,7 @@ public sealed class JournalViewTests
         await ClientOf(old).WriteAsync("cart", 1, [(default, [])]);
 
         var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => ClientOf(old).MarkAsync("cart", 1, true, "ops", "why"));
-        var reply = await old.SubmitAsync(_applied[_groups.IndexOf("cart")].Commands[^1]);
+        var reply = await old.TrySubmitAsync(_applied[_groups.IndexOf("cart")].Commands[^1]);
 
         Assert.Equal(
             $"group 'shard' marks events only from level 2 of the journal on: run {VersionNames.Own} on all its nodes", refusal.Message);

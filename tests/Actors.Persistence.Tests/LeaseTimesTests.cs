@@ -42,7 +42,7 @@ public sealed class LeaseTimesTests
         var group = new AppliedGroup(new LeaseMachine());
         var asked = new LeaseRecord("owner", Holder: 7, Token: 0, Renewal: 0, TimeSpan.FromSeconds(10));
 
-        var reply = await group.SubmitAsync(LeaseMachine.Command(LeaseCommand.Take, "lease", asked));
+        var reply = await group.TrySubmitAsync(LeaseMachine.Command(LeaseCommand.Take, "lease", asked));
 
         Assert.Equal(new LeaseRecord("owner", Holder: 7, Token: 3, Renewal: 3).ToArray(), reply.Payload.ToArray());
     }

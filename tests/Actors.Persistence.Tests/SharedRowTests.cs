@@ -65,7 +65,7 @@ public sealed class SharedRowTests
         await _journal.SkipAsync("cart", 1);
         await _journal.DeleteAsync("cart", 1);
         byte[] firstPart = [(byte)JournalRequest.AddPart, .. new byte[12], 6, 0, 0, 0, .. "secret"u8];
-        Assert.Equal(Replication.Outcome.Ok, (await _group.SubmitAsync(firstPart)).Outcome);
+        Assert.Equal(Replication.Outcome.Ok, (await _group.TrySubmitAsync(firstPart)).Outcome);
         _group.Step = 2 * Uploads.Patience;
 
         await _journal.DeleteAsync("cart", 1);

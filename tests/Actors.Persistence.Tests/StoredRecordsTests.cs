@@ -238,10 +238,10 @@ public sealed class StoredRecordsTests
         var group = new AppliedGroup(new JournalMachine());
         group.RaiseLevel(JournalMachine.FourthLevel);
         var terms = new Terms(1, new TimeSpan(2), new TimeSpan(3), ["b"]);
-        await group.SubmitAsync(new RosterCommand(RosterAction.Announce, "a", "a") { Terms = terms, Members = ["a"] }.ToCommand());
-        await group.SubmitAsync(new RosterCommand(RosterAction.Resign, "b", "b").ToCommand());
+        await group.TrySubmitAsync(new RosterCommand(RosterAction.Announce, "a", "a") { Terms = terms, Members = ["a"] }.ToCommand());
+        await group.TrySubmitAsync(new RosterCommand(RosterAction.Resign, "b", "b").ToCommand());
         var query = new RosterQuery(Key: 1, Answers: 2, Version: 0, new HeartbeatMark(3, 0)).ToArray();
-        var answer = await group.QueryAsync(query);
+        var answer = await group.TryQueryAsync(query);
 
         return [.. Records("roster", group), Line("roster, query", query), Line("roster, answer", answer.Payload.Span)];
     }
@@ -261,10 +261,10 @@ public sealed class StoredRecordsTests
     {
         var group = new AppliedGroup(new LeaseMachine());
         foreach (var command in Enum.GetValues<LeaseCommand>())
-            await group.SubmitAsync(LeaseMachine.Command(command, "lease", new LeaseRecord("owner", 7, 8, 9)));
+            await group.TrySubmitAsync(LeaseMachine.Command(command, "lease", new LeaseRecord("owner", 7, 8, 9)));
         var timed = new AppliedGroup(new LeaseMachine());
         timed.RaiseLevel(2);
-        await timed.SubmitAsync(LeaseMachine.Command(LeaseCommand.Take, "lease", new LeaseRecord("owner", 7, 8, 9, new TimeSpan(10))));
+        await timed.TrySubmitAsync(LeaseMachine.Command(LeaseCommand.Take, "lease", new LeaseRecord("owner", 7, 8, 9, new TimeSpan(10))));
         return [.. Records("leases", group), .. Records("leases at level 2", timed)];
     }
 

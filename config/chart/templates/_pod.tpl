@@ -53,6 +53,7 @@ spec:
         - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
         # The job records it after the first start. Pods with empty disks then never begin a second cluster.
         - { name: CLUSTER_ID, valueFrom: { configMapKeyRef: { name: {{ $name }}-cluster, key: id, optional: true } } }
+        - { name: ACTORS_MANAGED_CLUSTER_ID, value: "1" }
         - { name: ACTORS_CERTS, value: /mnt/certs }
         - { name: ACTORS_AT, value: "https://localhost:8081" }
         {{- if .Values.application }}

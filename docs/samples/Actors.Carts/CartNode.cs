@@ -34,6 +34,7 @@ public static class CartNode
         $"Actors:Address=127.0.0.1:{ports[node[1] - '1']}",
         $"Actors:DataDirectory={Path.Combine(folder, node)}",
         $"Actors:Http:Port={(ports.Count > 3 ? ports[3] : null)}",
+        "Actors:Insecure=true",     // the commands need no token, and all ports are on loopback
         .. Enumerable.Range(0, 3).Select(i => $"Actors:Seeds:{i}=127.0.0.1:{ports[i]}"),
         .. Enumerable.Range(0, 3).Select(i => $"Actors:InitialNodes:{i}=n{i + 1}"),
     ];
@@ -51,7 +52,11 @@ public static class CartNode
         builder.Services.AddAkka("shop", akka => akka
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
             .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), new Cart.Extractor(), sharding));
-        builder.Services.AddReplication(builder.Configuration, configure);
+        builder.Services.AddReplication(builder.Configuration, actors =>
+        {
+            actors.FastFailover = actors.RequireNames = actors.RestrictRemoting = false;
+            configure?.Invoke(actors);
+        });
 
         using var host = builder.Build();
         await host.StartAsync();

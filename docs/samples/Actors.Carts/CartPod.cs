@@ -44,7 +44,10 @@ internal static class CartPod
             .WithReplicatedLease()
             .WithHealthCheck("member", (system, _, _) => Task.FromResult(HealthOf(Cluster.Get(system).SelfMember)), tags: ["serving"])
             .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), new Cart.Extractor(), shards));
-        builder.Services.AddReplication(builder.Configuration);     // the block actors of the HOCON makes it a client node
+
+        // The block actors of the HOCON makes it a client node.
+        builder.Services.AddReplication(
+            builder.Configuration, actors => actors.FastFailover = actors.RequireNames = actors.RestrictRemoting = false);
 
         await using var app = builder.Build();
         app.MapHealthChecks("/healthz/live", new() { Predicate = check => check.Tags.Contains("live") });

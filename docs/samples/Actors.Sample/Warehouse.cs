@@ -27,9 +27,10 @@ public sealed class Warehouse(IReplication replication)
     }
 
     /// <summary>The stock at this moment, wherever it is asked.</summary>
-    public async Task<long> StockAsync(string item) => Stock(await UntilServed(() => _inventory.QueryAsync(Encoding.UTF8.GetBytes(item))));
+    public async Task<long> StockAsync(string item) =>
+        Stock(await UntilServed(() => _inventory.TryQueryAsync(Encoding.UTF8.GetBytes(item))));
 
-    private Task<GroupReply> Submit(string command) => UntilServed(() => _inventory.SubmitAsync(Encoding.UTF8.GetBytes(command)));
+    private Task<GroupReply> Submit(string command) => UntilServed(() => _inventory.TrySubmitAsync(Encoding.UTF8.GetBytes(command)));
 
     // These three outcomes say that nothing was applied, so asking again is safe: a failover, or a burst, is over in a moment.
     private static async Task<GroupReply> UntilServed(Func<Task<GroupReply>> ask)

@@ -18,11 +18,11 @@ internal sealed class CallPayloads(ExtendedActorSystem system)
 
     public int MaxBytes => (int)Math.Clamp(_maxBytes, 0, int.MaxValue);
 
-    public static (int Serializer, string Manifest, byte[] Payload) Serialize(ExtendedActorSystem system, object? message)
+    public static (int Serializer, string Manifest, byte[] Payload) Serialize(ExtendedActorSystem system, object? message, long maxBytes)
     {
         var serializer = system.Serialization.FindSerializerFor(message);
-        var payload = Serialization.WithTransport(system, (serializer, message), static state =>
-            StoredOnlyJson.AsMessage(state, static state => state.serializer.ToBinary(state.message)));
+        var payload = Serialization.WithTransport(system, (serializer, message, maxBytes), static state =>
+            MessageCheck.Serialize(state.serializer, state.message, state.maxBytes));
         return (serializer.Identifier, Serialization.ManifestFor(serializer, message) ?? "", payload);
     }
 
@@ -37,7 +37,7 @@ internal sealed class CallPayloads(ExtendedActorSystem system)
         {
             (frame.Serializer, frame.Manifest, frame.Payload) = message is EntityMessage own
                 ? (EntitySerializer.Id, EntitySerializer.ManifestOf(own), own.Encode())
-                : Serialize(system, message);
+                : Serialize(system, message, _maxBytes);
             return frame.MaxLength + (to?.Host.Length ?? 0) > _maxBytes ? MessageCheck.TooLarge(message, frame.Payload.Length) : null;
         }
         catch (Exception e) when (e is not OutOfMemoryException)     // the application's serializers run here

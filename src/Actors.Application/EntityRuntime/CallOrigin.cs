@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using Actors.Persistence.EntityStore;
 using Akka.Actor;
 
@@ -8,6 +9,7 @@ namespace Actors.EntityRuntime;
 /// <param name="entity">Such as <c>Cart 'ann'</c>.</param>
 /// <param name="request">The same in each run of the handler.</param>
 /// <param name="callers">The entities that wait for this one.</param>
+[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "It has no timer.")]
 internal sealed class CallOrigin(string entity, RequestId request, IReadOnlyList<string> callers)
 {
     /// <summary>A request must fit a frame. The timeout ends a cycle that stays hidden among more.</summary>
@@ -15,20 +17,33 @@ internal sealed class CallOrigin(string entity, RequestId request, IReadOnlyList
 
     private ImmutableHashSet<string> _waiters = [];
     private AskTokens? _tokens;
+    private CancellationTokenSource? _interruption;
 
     public AskTokens Tokens => LazyInitializer.EnsureInitialized(ref _tokens, () => new AskTokens(entity, request));
 
     public CallerContext Context { get; init; } = CallerContext.Empty;
 
-    /// <summary>True when the handler has asked an entity, which may have changed by that.</summary>
+    /// <summary>True when the handler has asked an entity or written to a group, which may have changed by that.</summary>
     public bool HasAsked { get; private set; }
 
     public bool HaveAsksSwapped => _tokens is { HaveSwapped: true };
 
+    /// <inheritdoc cref="AskTokens.Mismatch"/>
+    public Exception? Mismatch => _tokens?.Mismatch;
+
     /// <summary>True when an ask can get no answer, because its region has stopped. Nothing of this run may count then.</summary>
     public bool HasLostRegion { get; private set; }
 
+    /// <summary>Cancelled when the node's shutdown can wait no longer for the handler.</summary>
+    public CancellationToken Interruption => LazyInitializer.EnsureInitialized(ref _interruption).Token;
+
+    /// <summary>True when the turn has stopped waiting for its handler. Nothing of this run is stored then.</summary>
+    public bool WasInterrupted { get; set; }
+
     public void NoteAsk() => HasAsked = true;
+
+    /// <summary>Does nothing unless the handler has begun to wait.</summary>
+    public void Interrupt() => _ = Volatile.Read(ref _interruption)?.CancelAsync();
 
     /// <summary>A node stops all its regions at once. A handler that waited for its timeout would hold up the move of its shard.</summary>
     /// <exception cref="InvalidOperationException">The region has stopped.</exception>

@@ -111,7 +111,12 @@ internal sealed class DurableCall<TReply>(CallTable table, MessageCheck check, s
             _isDecided = true;
         }
 
-        if (answer.StoredBy is { } receipt && Tokens?.TryUse(receipt, Target) is false)
+        // A handler that has changed or asked anything leaves a receipt.
+        if (answer is { Kind: AnswerKind.Replied, HasReceipt: false })
+            NoteHarmless();
+        if (answer.Kind is AnswerKind.Unmatched && Tokens is not null)
+            Fail(Tokens.NoteMismatch(Target, RequestName));
+        else if (answer.StoredBy is { } receipt && Tokens?.TryUse(receipt, (EntityRequest)Envelope.Message, Target) is false)
             Fail(AskTokens.Swapped());
         else if (answer.Kind is AnswerKind.Replied)
             base.TellInternal(Read(answer)!, ActorRefs.Nobody);

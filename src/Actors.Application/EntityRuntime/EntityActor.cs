@@ -3,13 +3,19 @@ using Akka.Event;
 
 namespace Actors.EntityRuntime;
 
+/// <summary>Lets the inbox take its turn among the requests.</summary>
+internal sealed class InboxStep : INoSerializationVerificationNeeded, IDeadLetterSuppression
+{
+    public static readonly InboxStep Instance = new();
+}
+
 /// <summary>The actor of an <see cref="Entity{TState}"/>. It runs one request or one step of the inbox at a time.</summary>
 internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : UntypedActor, IWithUnboundedStash
 {
-    private readonly RequestRunner _requests = new(entity);
     private readonly InboxRunner _inbox = new(entity, InboxGuard.Of(entity.Host.System), queue.Self);
     private IActorRef? _waker;
     private bool _isStepDue;
+    private WaitingTells? _tells;
 
     public IStash Stash { get; set; } = null!;
 
@@ -17,6 +23,14 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
 
     /// <summary>True while a task uses the entity.</summary>
     public bool IsBusy { get; private set; }
+
+    private RequestRunner Requests => field ??= new RequestRunner(entity, _inbox);
+
+    /// <summary>True while a request would pass <c>Tell</c>s in the inbox.</summary>
+    private bool HoldsRequests => _tells is { HaveMoved: true } || _inbox.HoldsRequests;
+
+    /// <summary>Ends the wait for the running handler, so that its <c>Tell</c> and the later ones can move in time.</summary>
+    public void Interrupt() => entity.Origin?.Interrupt();
 
     protected override void OnReceive(object message)
     {
@@ -37,20 +51,29 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
                 Stash.Stash();
                 break;
             case InboxStep:
-                Follow(message, StepAsync());
+                Follow(message, WithoutAnswerAsync(_inbox.StepAsync()));
+                break;
+            case not null when HoldsRequests:
+                Stash.Stash();
+                Continue();
                 break;
             case EntityRequest request when !Admission.TryStart(request, Sender):
-                Stash.Unstash();
-                PlanStep();
+                Continue();
                 break;
             case not null:
-                Follow(message, _requests.RunAsync(message, Sender));
+                Follow(message, Requests.RunAsync(message, Sender));
                 break;
         }
     }
 
     private static async Task ReportAsync(ValueTask<EntityAnswer?> work, object message, IActorRef self, IActorRef sender) =>
         self.Tell(new Finished(message, await work.ConfigureAwait(false)), sender);
+
+    private static async ValueTask<EntityAnswer?> WithoutAnswerAsync(ValueTask work)
+    {
+        await work.ConfigureAwait(false);
+        return null;
+    }
 
     private void Follow(object message, ValueTask<EntityAnswer?> work)
     {
@@ -61,23 +84,41 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
             Finish(message, work.Result);
     }
 
-    private async ValueTask<EntityAnswer?> StepAsync()
-    {
-        await _inbox.StepAsync().ConfigureAwait(false);
-        return null;
-    }
-
     private void Finish(object message, EntityAnswer? answer)
     {
-        if (message is InboxStep)
+        if (message is InboxStep or WaitingTells)
             _isStepDue = false;
         else if (answer is null)
-            Stash.Prepend([new Envelope(message, Sender)]);
+            RunAgainLater(message);
         else if (message is EntityRequest)
             Sender.Tell(answer, ActorRefs.NoSender);
+        else if (MayRunAgain(answer))
+            RunAgainLater(message);
         else
             AnswerPlainly(message, answer);
-        if (Stash.NonEmpty)
+        Continue();
+    }
+
+    // A Tell has no id, so the asks of its handler would count again.
+    private bool MayRunAgain(EntityAnswer answer) =>
+        answer.Kind is AnswerKind.Retry && Sender is not AskSender && entity.Origin is { WasInterrupted: true, HasAsked: false };
+
+    private void RunAgainLater(object request)
+    {
+        Stash.Prepend([new Envelope(request, Sender)]);
+        if (HoldsRequests)
+            _isStepDue = false;     // that step may wait in the stash, behind this request
+    }
+
+    private void Continue()
+    {
+        if (queue.StopDuration > WaitingTells.Grace && (_tells ??= new WaitingTells(entity)).TryTake(Stash, HoldsRequests))
+        {
+            Follow(_tells, WithoutAnswerAsync(_tells.StoreAsync()));
+            return;
+        }
+
+        if (Stash.NonEmpty && !HoldsRequests)
             Stash.Unstash();
         PlanStep();
     }
@@ -104,7 +145,8 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
     {
         if (IsBusy || _isStepDue)
             return;
-        _isStepDue = _inbox.HasWork && !queue.IsStopping;
+        var isAwaited = _inbox.HoldsRequests && Stash.NonEmpty;
+        _isStepDue = _inbox.HasWork && (isAwaited || !queue.IsStopping);
         if (_isStepDue)
             Self.Tell(InboxStep.Instance, ActorRefs.NoSender);
         else
@@ -118,9 +160,4 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
     }
 
     private sealed record Finished(object Message, EntityAnswer? Answer) : INoSerializationVerificationNeeded;
-
-    private sealed class InboxStep : INoSerializationVerificationNeeded, IDeadLetterSuppression
-    {
-        public static readonly InboxStep Instance = new();
-    }
 }

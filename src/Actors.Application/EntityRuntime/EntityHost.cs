@@ -69,6 +69,7 @@ internal sealed class EntityHost : IExtension
         var persistence = Akka.Persistence.Persistence.Instance.Apply(system);
         System = system;
         Journal = PersistenceGroups.Of(system).DataOf(plugin);
+        IgnoredSnapshots = IgnoredSnapshots.In(system);
         Upgrades = Upgrades.Of(system);
         Messages = new MessageCodec(system);
         Stored = new PayloadCodec(system, new PluginSettings(config).SerializerOf(plugin, config.GetConfig(plugin)));
@@ -101,6 +102,8 @@ internal sealed class EntityHost : IExtension
 
     public Recoveries Recoveries { get; }
 
+    public IgnoredSnapshots? IgnoredSnapshots { get; }
+
     /// <summary>True in tests and in development, where the checks of each turn are worth their time.</summary>
     public bool ChecksStates { get; }
 
@@ -111,6 +114,8 @@ internal sealed class EntityHost : IExtension
 
     /// <summary>By the name of a class. They exist when the node serves.</summary>
     public ConcurrentDictionary<string, EntityWaker> Wakers { get; } = [];
+
+    public IEnumerable<HostedClass> Classes => _classes.Values;
 
     public static EntityHost Of(ActorSystem system) => system.WithExtension<EntityHost, Id>();
 

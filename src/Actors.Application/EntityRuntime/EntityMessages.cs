@@ -21,6 +21,15 @@ internal sealed record WakeEntity : EntityMessage, IDeadLetterSuppression
     public override ReadOnlyMemory<byte> Encode() => default;
 }
 
+/// <summary>The two ids of a handler's first ask of a type to an entity.</summary>
+internal readonly record struct FirstAsk(RequestId Token, RequestId Alias)
+{
+    public static FirstAsk Decode(ReadOnlyMemory<byte> bytes) =>
+        new(RequestId.Decode(bytes[..(bytes.Length / 2)]), RequestId.Decode(bytes[(bytes.Length / 2)..]));
+
+    public byte[] Encode() => [.. Token.Encode(), .. Alias.Encode()];
+}
+
 /// <summary>One attempt of an ask.</summary>
 internal sealed record EntityRequest : EntityMessage
 {
@@ -34,12 +43,20 @@ internal sealed record EntityRequest : EntityMessage
         Alias = 6,
         CanonicalFingerprint = 7,
         Context = 8,
+        SecondAlias = 9,
+        First = 10,
     }
 
     public RequestId Id { get; set; }
 
     /// <summary>A second id for the ask of a handler, which stays when the payload changes. See <see cref="AskTokens"/>.</summary>
     public RequestId? Alias { get; set; }
+
+    /// <summary>For a handler's first ask of its type to this entity, the alias that a second one would have.</summary>
+    public RequestId? SecondAlias { get; set; }
+
+    /// <summary>For each later ask of that type.</summary>
+    public FirstAsk? First { get; set; }
 
     /// <summary>See <see cref="MessageCodec"/>.</summary>
     public ReadOnlyMemory<byte> Payload { get; set; }
@@ -72,6 +89,8 @@ internal sealed record EntityRequest : EntityMessage
                 case Field.NeedsReceipt: request.NeedsReceipt = field.Bool(); break;
                 case Field.TraceParent: request.TraceParent = field.Text(); break;
                 case Field.Alias: request.Alias = RequestId.Decode(field.Bytes()); break;
+                case Field.SecondAlias: request.SecondAlias = RequestId.Decode(field.Bytes()); break;
+                case Field.First: request.First = FirstAsk.Decode(field.Bytes()); break;
                 case Field.CanonicalFingerprint: request.CanonicalFingerprint = field.Int64(); break;
                 case Field.Context: request.Context = CallerContext.Parse(field.Text()); break;
                 case Field.Caller: (request.Callers ??= []).Add(field.Text()); break;
@@ -92,6 +111,10 @@ internal sealed record EntityRequest : EntityMessage
             fields.Text((int)Field.TraceParent, TraceParent);
         if (Alias is { } alias)
             fields.Bytes((int)Field.Alias, alias.Encode());
+        if (SecondAlias is { } second)
+            fields.Bytes((int)Field.SecondAlias, second.Encode());
+        if (First is { } first)
+            fields.Bytes((int)Field.First, first.Encode());
         if (CanonicalFingerprint is { } canonical)
             fields.Int64((int)Field.CanonicalFingerprint, canonical);
         if (Context.Json.Length > 0)
@@ -121,6 +144,9 @@ internal enum AnswerKind
 
     /// <summary>The node runs an ordinary actor under this name, which has not got the request.</summary>
     NotAnEntity = 7,
+
+    /// <summary>The ask of a handler has not run, because it may repeat one of several earlier asks. See <see cref="AskTokens"/>.</summary>
+    Unmatched = 8,
 }
 
 /// <summary>The answer to an <see cref="EntityRequest"/>. A receipt has the same form.</summary>
@@ -143,6 +169,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         HasAsked = 10,
         IsErased = Receipts.ErasedField,
         Erasure = 12,
+        ContextFingerprint = 13,
     }
 
     public AnswerKind Kind { get; set; }
@@ -162,13 +189,16 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
     /// <summary>With a token of the caller, <see cref="RequestFingerprint.Canonical"/>. Null below level 9 of the journal.</summary>
     public long? CanonicalFingerprint { get; set; }
 
+    /// <summary>With a token, <see cref="RequestFingerprint.OfContext"/>. A receipt without it answers each context.</summary>
+    public long? ContextFingerprint { get; set; }
+
     /// <summary>For a receipt with an alias, the id of the request that has stored it.</summary>
     public RequestId? StoredBy { get; set; }
 
     /// <summary>True when a <see cref="AnswerKind.Broken"/> entity may start at the next request.</summary>
     public bool IsTransient { get; set; }
 
-    /// <summary>True when a handler has asked an entity before it <see cref="AnswerKind.Threw"/>. That ask may have counted.</summary>
+    /// <summary>See <see cref="CallOrigin.HasAsked"/>. Such a call may count, although this answer is a failure.</summary>
     public bool HasAsked { get; set; }
 
     /// <summary>True when only the fact is left that the request has run.</summary>
@@ -202,6 +232,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
                 case Field.Fingerprint: answer.Fingerprint = field.Int64(); break;
                 case Field.StoredBy: answer.StoredBy = RequestId.Decode(field.Bytes()); break;
                 case Field.CanonicalFingerprint: answer.CanonicalFingerprint = field.Int64(); break;
+                case Field.ContextFingerprint: answer.ContextFingerprint = field.Int64(); break;
                 case Field.HasAsked: answer.HasAsked = field.Bool(); break;
                 case Field.IsErased: answer.IsErased = field.Bool(); break;
                 case Field.Erasure: answer.Erasure = field.Int64(); break;
@@ -234,6 +265,8 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
             fields.Bool((int)Field.IsTransient, IsTransient);
         if (CanonicalFingerprint is { } canonical)
             fields.Int64((int)Field.CanonicalFingerprint, canonical);
+        if (ContextFingerprint is { } context)
+            fields.Int64((int)Field.ContextFingerprint, context);
         return bytes.Memory;
     }
 
@@ -243,12 +276,13 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
     {
         var reason = Outcome is Outcome.TokenReused && !IsErased ? TokenReuse : Reason;     // a node of 0.4.0 advises a new token
         var text = $"{entity} could not answer {request.GetType().Name}: {reason}";
-        return Kind switch
+        Exception failure = Kind switch
         {
             AnswerKind.Refused => new OperationFailedException(Outcome.Failed, Reason),
             AnswerKind.NotStored => new OperationFailedException(Outcome, text) { IsErased = IsErased },
-            AnswerKind.Threw or AnswerKind.Broken => new EntityFailedException(text, IsTransient) { HasChangedNothing = !HasAsked },
+            AnswerKind.Threw or AnswerKind.Broken => new EntityFailedException(text, IsTransient) { HasChangedNothing = true },
             _ => new EntityFailedException(text, isTransient: true),
         };
+        return HasAsked ? failure.With(FailureMark.MayBeApplied) : failure;
     }
 }

@@ -103,6 +103,8 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
             return ordinary.Metadata.SequenceNr;
         }
 
+        if (start.Snapshot is null && host.IgnoredSnapshots is { } ignored)
+            await ignored.RequireWholeHistoryAsync(journal, id).ConfigureAwait(false);
         var isErased = start.Deleted == start.Highest && start.Snapshot is null && ordinary is null;
         if (isErased)
             Entity.Reset();

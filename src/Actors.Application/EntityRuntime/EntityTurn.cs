@@ -5,6 +5,7 @@ using System.Text;
 using Actors.Hosting.NamedTypes;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
+using Actors.Timing;
 using Actors.Typed;
 using Akka.Persistence.Journal;
 
@@ -28,15 +29,13 @@ internal interface ITurnOutput
 }
 
 /// <summary>One run of a handler. A task that outlives it cannot reach the next one.</summary>
-internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgrades upgrades)
+internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgrades upgrades) : CausedWrites
 {
     private const string OnlyInHandlers =
         "Record, Send, Schedule, Context and the like work only while a handler runs: await its tasks, and keep them out of Apply";
 
     /// <summary>A key in the data of an exception.</summary>
     private const string LoggedKey = "Actors.IsLogged";
-
-    private static readonly AsyncLocal<EntityTurn?> Running = new();
 
     private readonly Lock _lock = new();        // the tasks of one handler may run in parallel
     private readonly DurableEntity _entity = entity;
@@ -47,10 +46,10 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
     private volatile bool _hasEnded;
 
     /// <summary>Null outside of a handler.</summary>
-    public static EntityTurn? Current => Running.Value is { _hasEnded: false } turn ? turn : null;
+    public static new EntityTurn? Current => OfThisFlow is { _hasEnded: false } turn ? turn : null;
 
     /// <summary>The turn that has started this code, also after its end.</summary>
-    public static EntityTurn? OfThisFlow => Running.Value;
+    public static EntityTurn? OfThisFlow => CausedWrites.Current as EntityTurn;
 
     public required DateTimeOffset WallTime { get; init; }
 
@@ -74,7 +73,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
     /// <param name="method">The method of the entity that needs the turn.</param>
     public static EntityTurn Of(DurableEntity entity, string method)
     {
-        var turn = Running.Value?._entity == entity ? Running.Value : null;
+        var turn = OfThisFlow?._entity == entity ? OfThisFlow : null;
         if (turn is { _hasEnded: true })
             throw turn.LateCall(method);
         if (turn is { IsInApply: false })
@@ -92,7 +91,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
     /// <summary>Returns the reply, or throws what the handler throws.</summary>
     public async ValueTask<object?> RunAsync(object message)
     {
-        Running.Value = this;
+        MakeCurrent();
         Context.MakeCurrent();
         _request = message.GetType().Name;
         try
@@ -231,10 +230,12 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
         if (work.IsCompleted || Debugger.IsAttached)
             return await work.ConfigureAwait(false);
         var handler = work.AsTask();
-        await ((Task)handler).WaitAsync(_entity.TimeLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return handler.IsCompleted
-            ? await handler.ConfigureAwait(false)
-            : throw new TimeoutException($"it has not ended within its HandlerTimeout of {_entity.TimeLimit}: use an effect for slow work");
+        var interruption = Origin?.Interruption ?? CancellationToken.None;
+        await ((Task)handler).WaitAsync(_entity.TimeLimit, interruption).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (handler.IsCompleted)
+            return await handler.ConfigureAwait(false);
+        Origin?.WasInterrupted = interruption.IsCancellationRequested;
+        throw new TimeoutException($"it has not ended within its HandlerTimeout of {_entity.TimeLimit}: use an effect for slow work");
     }
 
     private void End()

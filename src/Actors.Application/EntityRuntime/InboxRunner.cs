@@ -25,7 +25,9 @@ internal sealed class InboxRunner
     private HashSet<long>? _survived;       // the waiting parcels whose handlers have ended here, so that they are no suspects
     private volatile bool _mustRead;
     private volatile bool _awaitsGuard;
+    private volatile bool _isInTellPass;
     private bool _isInPass;
+    private bool _hasReadToEnd;
     private long _version;
     private long _cursor;
     private long _passedAt;
@@ -52,6 +54,9 @@ internal sealed class InboxRunner
 
     public bool HasWork => !_awaitsGuard && (_mustRead || _page.Count > 0 || _entity.Snapshots.IsOverdue);
 
+    /// <summary>True while the inbox may have <see cref="WaitingTells"/>, which no request may pass.</summary>
+    public bool HoldsRequests => _isInTellPass && _entity.IsLoaded;
+
     /// <summary>It may be called while a step runs.</summary>
     public void Wake()
     {
@@ -72,6 +77,8 @@ internal sealed class InboxRunner
                 await ReadAsync().ConfigureAwait(false);
             else if (_entity.Snapshots.IsOverdue)
                 await _entity.TryCommitAsync(_entity.NewCommit(span: null, CallerContext.Empty)).ConfigureAwait(false);
+            if (_isInTellPass && _entity.IsLoaded && _hasReadToEnd && _page.Count == 0)
+                EndTellPass();
         }
         catch (Exception e)
         {
@@ -81,17 +88,24 @@ internal sealed class InboxRunner
                 Warn("its inbox or its snapshot", e);
             Rewind();
             _mustRead = false;
+            _isInTellPass = false;
             _entity.Snapshots.IsOverdue = false;
         }
     }
+
+    private static string SubjectOf(Parcel parcel) => parcel.Kind is ParcelKind.Tell ? "Tell" : parcel.Describe();
 
     // A new instance reads its inbox, so it notices a parcel that the old one handles late.
     private void OnLoaded(bool hasParcels)
     {
         if (_entity.Head.Version != _version)
+        {
             Rewind();
+            _isInTellPass = hasParcels && !_guard.IsPaused;
+        }
+
         _version = _entity.Head.Version;
-        if (hasParcels && _cursor == 0)
+        if (_isInTellPass || (hasParcels && _cursor == 0))
             Wake();
     }
 
@@ -123,7 +137,14 @@ internal sealed class InboxRunner
         _page.Clear();
         _stuckSenders.Clear();
         _cursor = 0;
+        _hasReadToEnd = false;
         _passedAt = Stopwatch.GetTimestamp();
+    }
+
+    private void EndTellPass()
+    {
+        _isInTellPass = false;
+        ReadAgain();
     }
 
     private async Task ReadAsync()
@@ -135,11 +156,19 @@ internal sealed class InboxRunner
         _isInPass = page.HasMore;
         if (!_entity.Confirm(version) || page.HasMore)
             Wake();
-        if (!_entity.IsLoaded || page.Items is not [.., var last])
+        if (!_entity.IsLoaded)
+            return;
+        _hasReadToEnd = !page.HasMore;
+        var isWholeInbox = _cursor == 0 && !page.HasMore;
+        if (isWholeInbox && !page.Items.Exists(IsTell))
+            _isInTellPass = false;
+        if (page.Items is not [.., var last])
             return;
         InvariantViolation.Require(page.Items[0].Number > _cursor, $"parcel {page.Items[0].Number} is read after parcel {_cursor}");
         _cursor = last.Number;
-        _page.AddRange(page.Items);
+        _page.AddRange(_isInTellPass ? page.Items.Where(IsTell) : page.Items);
+
+        static bool IsTell(InboxItem item) => item.Parcel.Kind is ParcelKind.Tell;
     }
 
     private async Task HandleFirstAsync()
@@ -148,7 +177,12 @@ internal sealed class InboxRunner
         _page.RemoveAt(0);
 
         // Timers have no order that a stuck one could break.
-        var sender = item.Parcel.Kind is ParcelKind.Timer ? $"\n{item.Parcel.Text}" : item.Parcel.From.PersistenceId;
+        var sender = item.Parcel.Kind switch
+        {
+            ParcelKind.Timer => $"\n{item.Parcel.Text}",
+            ParcelKind.Tell => "\r",
+            _ => item.Parcel.From.PersistenceId,
+        };
         var mayRun = item.Row.List is BacklogList.Messages && !_stuckSenders.Contains(sender);
         if (!mayRun || await RunAsync(item).ConfigureAwait(false) is Progress.Stuck)
             _stuckSenders.Add(sender);
@@ -189,7 +223,7 @@ internal sealed class InboxRunner
         changes.Commit.Handled = item.Number;
         if (!await _entity.TryCommitAsync(changes).ConfigureAwait(false))
             return ReadAgain();
-        _entity.Host.Log.Warning("{0} drops a {1}, because it was erased meanwhile", _entity.Name, item.Parcel.Describe());
+        _entity.Host.Log.Warning("{0} drops a {1}, because it was erased meanwhile", _entity.Name, SubjectOf(item.Parcel));
         return Progress.Committed;
     }
 
@@ -234,7 +268,7 @@ internal sealed class InboxRunner
             var decision = await _entity.DecideAsync(message, origin, time, meter.Span, hasCaller: false).ConfigureAwait(false);
             if (decision.Failure is { } failure && TransientFailures.Include(failure))
             {
-                Warn($"its {item.Parcel.Describe()}", failure);
+                Warn($"its {SubjectOf(item.Parcel)}", failure);
                 return Progress.Stuck;
             }
 
@@ -254,7 +288,10 @@ internal sealed class InboxRunner
     {
         var commit = decision.Changes.Commit;
         commit.Handled = item.Number;
-        commit.Refusal = decision.Failure is null ? null : string.Concat(decision.Answer.Reason.EnumerateRunes().Take(MaxReasonLength));
+        if (decision.Failure is not null && item.Parcel.Kind is ParcelKind.Tell)
+            _entity.Host.Log.Warning("a Tell to {0} has failed: {1}", _entity.Name, decision.Answer.Reason);
+        else if (decision.Failure is not null)
+            commit.Refusal = string.Concat(decision.Answer.Reason.EnumerateRunes().Take(MaxReasonLength));
         if (!await _entity.TryCommitAsync(decision.Changes).ConfigureAwait(false))
             return false;
 
@@ -273,7 +310,7 @@ internal sealed class InboxRunner
 
     private void WarnOfParking(InboxItem item, string reason) => _entity.Host.Log.Warning(
         "{0}: its {1} is parked; see 'actors entity show {2} {3}': {4}",
-        _entity.Name, item.Parcel.Describe(), _entity.Hosted.Name, _entity.Address.Id.ReplaceLineEndings(" "), reason);
+        _entity.Name, SubjectOf(item.Parcel), _entity.Hosted.Name, _entity.Address.Id.ReplaceLineEndings(" "), reason);
 
     /// <summary>Null when this version of the class does not know the message. Another one may, so it is not refused.</summary>
     private object? Read(Parcel parcel)
@@ -290,7 +327,7 @@ internal sealed class InboxRunner
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            Warn($"its {parcel.Describe()}", e);
+            Warn($"its {SubjectOf(parcel)}", e);
             return null;
         }
     }

@@ -34,7 +34,9 @@ internal sealed class MessageCodec(ExtendedActorSystem system) : IValueCodec
     {
         if (value is null)
             return default;
-        var (serializer, manifest, payload) = CallPayloads.Serialize(system, value);
+        var (serializer, manifest, payload) = CallPayloads.Serialize(system, value, _maxBytes);
+        if (payload.Length > _maxBytes)
+            throw MessageCheck.TooLarge(value, payload.Length);
         var bytes = new ByteWriter(16 + (3 * manifest.Length) + payload.Length);
         PayloadCodec.WritePayloadHeader(bytes, serializer, manifest);
         bytes.Raw(payload);

@@ -9,14 +9,14 @@ using Akka.Event;
 namespace Actors.EntityRuntime;
 
 /// <summary>Answers the requests of one entity, so that each counts once. The README has the rules.</summary>
-internal sealed class RequestRunner(StoredEntity entity)
+internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
 {
     private const string TooManyRecoveries = "too many entities of its node wait for their recovery: call fewer new ones at a time";
 
     /// <summary>The caller of a slower handler may have repeated. Without a receipt, it would wait for a second run.</summary>
     private static readonly TimeSpan SlowHandler = TimeSpan.FromMilliseconds(900);
 
-    /// <summary>Never throws. Null when the entity had missed a commit, so that the request must run again.</summary>
+    /// <summary>Never throws. Null when the request must run again, after a missed commit or after earlier <c>Tell</c>s.</summary>
     /// <param name="message">An <see cref="EntityRequest"/>, or the plain message of a <c>Tell</c> or of an older caller.</param>
     public async ValueTask<EntityAnswer?> RunAsync(object message, IActorRef sender)
     {
@@ -30,6 +30,12 @@ internal sealed class RequestRunner(StoredEntity entity)
             var request = entity.Hosted.Class.Accept(sent, entity.Host.Upgrades);
             meter = new TurnMeter(entity.Hosted.Name, request, TraceOf(call?.TraceParent ?? traceParent));
             var isLoaded = entity.IsLoaded || await entity.TryLoadAsync(RefusableCaller(call, sender)).ConfigureAwait(false);
+            if (inbox.HoldsRequests)
+            {
+                meter.Value.Span?.Stop();
+                return null;
+            }
+
             answer = isLoaded
                 ? await AnswerAsync(sent, request, call, meter.Value).ConfigureAwait(false)
                 : EntityAnswer.Of(Outcome.Overloaded, TooManyRecoveries);
@@ -65,6 +71,8 @@ internal sealed class RequestRunner(StoredEntity entity)
         var first = ReadReceipt(lookup);
         if (first.IsErased)
             return first;
+        if (first.ContextFingerprint is { } context && context != RequestFingerprint.OfContext(call.Context))
+            return EntityAnswer.Of(Outcome.TokenReused, EntityAnswer.TokenReuse);
         var hasSameBytes = first.Fingerprint == RequestFingerprint.OfPayload(call);
         var hasSameValues = first.CanonicalFingerprint is { } stored && (stored == canonical || stored == canonicalAsSent);
         return hasSameBytes || hasSameValues ? first : EntityAnswer.Of(Outcome.TokenReused, EntityAnswer.TokenReuse);
@@ -89,6 +97,22 @@ internal sealed class RequestRunner(StoredEntity entity)
 
     private bool MayHaveReceipt(EntityRequest call) => call.NeedsReceipt || call.Id.IsToken || call.Id.Time <= entity.Head.RepeatedUpTo;
 
+    /// <summary>For an ask without a receipt of its bytes: true when its number cannot tell which earlier ask it repeats.</summary>
+    /// <param name="hasEarlierAsk">True when an earlier run of the handler has made an ask with this number.</param>
+    private async ValueTask<bool> IsOneOfSeveralAsync(EntityRequest call, bool hasEarlierAsk)
+    {
+        if (call.First is not { } first)
+            return hasEarlierAsk && call.SecondAlias is { } second && await HasReceiptAsync(second).ConfigureAwait(false);
+        if (hasEarlierAsk)
+            return true;
+
+        // The first ask has then taken the receipt of a single earlier one, which this ask may repeat as well.
+        return !await HasReceiptAsync(first.Token).ConfigureAwait(false) && await HasReceiptAsync(first.Alias).ConfigureAwait(false);
+    }
+
+    private async Task<bool> HasReceiptAsync(RequestId id) =>
+        !(await entity.Journal.FindReceiptAsync(entity.Address.PersistenceId, id).ConfigureAwait(false)).Answer.IsEmpty;
+
     /// <param name="request">What the upgrades have made of <paramref name="sent"/>; usually the same object.</param>
     private async ValueTask<EntityAnswer?> AnswerAsync(object sent, object request, EntityRequest? call, TurnMeter meter)
     {
@@ -109,6 +133,8 @@ internal sealed class RequestRunner(StoredEntity entity)
             var lookup = await entity.Journal.FindReceiptAsync(entity.Address.PersistenceId, alias).ConfigureAwait(false);
             if (!entity.Confirm(lookup.Version))
                 return null;
+            if (await IsOneOfSeveralAsync(call, hasEarlierAsk: !lookup.Answer.IsEmpty).ConfigureAwait(false))
+                return EntityAnswer.Of(AnswerKind.Unmatched);
             if (!lookup.Answer.IsEmpty)
                 return ReadReceipt(lookup);
         }
@@ -120,7 +146,7 @@ internal sealed class RequestRunner(StoredEntity entity)
             Context = call?.Context ?? CallerContext.Empty,
         };
         var decision = await entity.DecideAsync(request, origin, DateTimeOffset.UtcNow, meter.Span, hasCaller: true).ConfigureAwait(false);
-        decision.Answer.HasAsked = origin.HasAsked && decision.Answer.Kind is AnswerKind.Threw;
+        decision.Answer.HasAsked = origin.HasAsked;
         var isSlow = Stopwatch.GetElapsedTime(start) > SlowHandler;
         var needsReceipt = call is not null && (call.NeedsReceipt || origin.HasAsked || isSlow);
         if (!decision.Answer.IsDecision || (!decision.Changes.HasChanges && !needsReceipt))
@@ -143,6 +169,8 @@ internal sealed class RequestRunner(StoredEntity entity)
             answer.HasReceipt = true;
             answer.Erasure = changes.LastErasure;
             answer.Fingerprint = RequestFingerprint.OfPayload(call);
+            if (call is { Id.IsToken: true, Alias: null })
+                answer.ContextFingerprint = RequestFingerprint.OfContext(call.Context);
             changes.Commit.Request = call.Id;
             changes.Commit.Answer = answer.Encode();
         }
@@ -154,7 +182,7 @@ internal sealed class RequestRunner(StoredEntity entity)
         }
         catch (OperationFailedException e) when (e.NotApplied)
         {
-            return EntityAnswer.Of(e.Outcome, e.Message);
+            return EntityAnswer.Of(e.Outcome, e.Message) with { HasAsked = answer.HasAsked };
         }
         catch (Exception e)
         {

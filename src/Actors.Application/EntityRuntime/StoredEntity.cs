@@ -111,8 +111,10 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
                 failure = e;
             }
 
+            if (turn.MayCount)
+                origin.NoteAsk();
             entity.RequireSharedUnchanged();
-            if (origin.HasLostRegion)
+            if (origin.HasLostRegion || origin.WasInterrupted)
                 throw new OperationFailedException(Outcome.Unavailable, $"the node of {Name} stops, so its handler runs on another one");
             if (origin.HaveAsksSwapped)
             {
@@ -120,6 +122,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
                 continue;
             }
 
+            failure = origin.Mismatch ?? failure;
             if (failure is not null)
             {
                 IsLoaded = entity.TryUndo(turn, IsRefusal(failure));

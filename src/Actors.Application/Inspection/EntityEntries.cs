@@ -65,6 +65,7 @@ internal static class EntityEntries
         ParcelKind.Timer => $"timer '{parcel.Text}'",
         ParcelKind.Effect => parcel.Text.Length > 0 ? $"effect '{parcel.Text}'" : "effect",
         ParcelKind.EffectResult => "result of an effect",
+        ParcelKind.Tell => "Tell",
         _ when parcel.To.PersistenceId == entity.PersistenceId => $"{KindOf(parcel)} from {parcel.From.Type} '{parcel.From.Id}'",
         _ => $"{KindOf(parcel)} to {parcel.To.Type} '{parcel.To.Id}'",
     };

@@ -6,6 +6,7 @@ using Actors.Hosting.Journals;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
+using Actors.Projections;
 using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
@@ -46,7 +47,9 @@ internal sealed class EntityView(EntityHost host, JournalGroups groups, ActorsBu
         var entity = declared.Durable[type];
         var page = await _journal.IdsAsync(entity.Ids.Prefix + prefix, after, limit, onlyWithSkipped: false, cancellation)
             .ConfigureAwait(false);
-        var entries = page.Ids.Where(each => entity.IdIn(each.Id) is not null).Select(async each =>
+        var ownership = new StreamOwnership(entity, host.Classes);
+        var foreign = await ownership.FindForeignAsync(groups, page.Ids.Select(each => each.Id)).ConfigureAwait(false);
+        var entries = page.Ids.Where(each => !foreign.Contains(each.Id)).Select(async each =>
         {
             var mayBeErased = each.Highest == each.DeletedTo + 1;
             var isErased = mayBeErased && (await ReadStartAsync(each.Id).ConfigureAwait(false)).Erasure == each.Highest;

@@ -9,10 +9,11 @@ using Akka.Persistence.Query;
 namespace Actors.Projections;
 
 /// <summary>Puts a <see cref="ProjectedEvent"/> into the envelopes of one class of entities. It never reads the other events.</summary>
-internal sealed class EntityEventDecoder
+internal sealed class EntityEventDecoder : IEntityDecoder
 {
     private readonly HostedClass _entity;
     private readonly EventDecoder _events;
+    private readonly StreamOwnership _ownership;
 
     /// <exception cref="ConfigurationException">The projection would miss events or erasures.</exception>
     public EntityEventDecoder(ExtendedActorSystem system, Source source, Type entity)
@@ -26,15 +27,17 @@ internal sealed class EntityEventDecoder
         if (source.Plugin != plugin)
             throw new ConfigurationException($"{subject} must read the journal of the entities: give it Source.All.In(\"{plugin}\")");
         _events = new EventDecoder(system, plugin);
+        _ownership = new StreamOwnership(_entity, EntityHost.Of(system).Classes);
     }
+
+    public ValueTask<IReadOnlySet<string>> FindForeignAsync(JournalGroups journal, IEnumerable<string> persistenceIds) =>
+        _ownership.FindForeignAsync(journal, persistenceIds);
 
     public IReadOnlyList<EventEnvelope> Decode(StoredEvent stored, ReadOnlyMemory<byte> content, Offset offset)
     {
-        if (_entity.IdIn(stored.Id) is not { } id)
-            return [];
         var reader = new ByteReader(content);
         var (ticks, writer, _) = PayloadCodec.ReadEventHeader(ref reader);
-        var header = new ProjectedEvent(id, new EntityErased())
+        var header = new ProjectedEvent(_entity.IdIn(stored.Id)!, new EntityErased())
         {
             Number = stored.Number,
             Time = new DateTimeOffset(ticks, TimeSpan.Zero),

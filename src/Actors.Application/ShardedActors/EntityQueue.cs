@@ -35,6 +35,9 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
 
     public bool IsStopping => _stop is not null;
 
+    /// <summary>How long the entity has been stopping; usually zero.</summary>
+    public TimeSpan StopDuration => _stop is null ? TimeSpan.Zero : Now - _stop.Start;
+
     public IMessageQueue Inner => inner;
 
     public bool HasMessages => inner.HasMessages || Failures.IsDue;
@@ -159,7 +162,7 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
         if (isSecondRequest)
             return false;
 
-        _stop ??= new GracefulStop(type.HandOffTime);
+        _stop ??= new GracefulStop(type.HandOffTime) { Start = Now };
         var work = inner.Count + GracefulStop.WorkInside(Actor) + _asks.CountAt(Now);
         if (work == 0)
             return true;
@@ -169,6 +172,8 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
             return true;
         }
 
+        if (StopDuration > WaitingTells.HandlerLimit && type.IsShuttingDown)
+            (Actor as EntityActor)?.Interrupt();
         type.Scheduler.Advanced.ScheduleOnce(GracefulStop.CheckInterval, () => self.Tell(StopEntity.Check, ActorRefs.NoSender));
         return false;
     }

@@ -46,6 +46,7 @@ public sealed class EntityRef
     /// <param name="timeout">Null for 10 s.</param>
     /// <param name="cancellation">Ends the waiting.</param>
     /// <exception cref="OperationFailedException">The time is up. The events stay stored.</exception>
+    /// <exception cref="InvalidOperationException">The projection is of another class or journal, or no event has its tag.</exception>
     public Task WaitForProjectionAsync(string name, TimeSpan? timeout = null, CancellationToken cancellation = default) =>
         _client.WaitForProjectionAsync(Id, name, timeout, cancellation);
 

@@ -12,6 +12,8 @@ internal sealed class EntityType(ExtendedActorSystem system, string className)
 
     public IScheduler Scheduler => system.Scheduler;
 
+    public bool IsShuttingDown => CoordinatedShutdown.Get(system).ShutdownReason is not null;
+
     public ILoggingAdapter Log { get; } = Logging.GetLogger(system, typeof(EntityRef));
 
     public TimeSpan HandOffTime { get; } = system.Settings.Config.GetTimeSpan("akka.cluster.sharding.handoff-timeout");

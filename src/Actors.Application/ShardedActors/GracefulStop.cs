@@ -31,6 +31,8 @@ internal sealed class GracefulStop(TimeSpan stallLimit)
     private int _leastWork = int.MaxValue;
     private TimeSpan _lastProgress;
 
+    public TimeSpan Start { get; init; }
+
     public static AkkaUse[] AkkaUsesFor(Type entity) => entity.IsAssignableTo(typeof(Eventsourced)) ? [PendingWrites.Use] : [];
 
     /// <summary>The commands in the actor's stashes, and the events with a handler that has not run yet.</summary>

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Actors.Persistence;
+using Actors.Replication.Operations;
 
 namespace Actors;
 

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
+using Actors.Calls;
 using Actors.Hosting;
 using Actors.Typed;
 using Akka.Actor;
@@ -25,6 +26,21 @@ internal sealed class MessageCheck(ActorSystem system)
 
     public static SerializationException TooLarge(object? message, int bytes) =>
         new($"{message?.GetType().Name} has {bytes} bytes: make it smaller, or raise {FrameSize}");
+
+    /// <summary>Serializes a message. That stops early for a named type that is far over the limit.</summary>
+    /// <exception cref="SerializationException">The message cannot be written.</exception>
+    public static byte[] Serialize(Serializer serializer, object? message, long maxBytes)
+    {
+        try
+        {
+            using (new EncodingLimit((int)Math.Min(maxBytes, int.MaxValue)))
+                return StoredOnlyJson.AsMessage((serializer, message), static state => state.serializer.ToBinary(state.message));
+        }
+        catch (EncodingLimitException)
+        {
+            throw new SerializationException($"{message?.GetType().Name} has over {maxBytes} bytes: make it smaller, or raise {FrameSize}");
+        }
+    }
 
     /// <exception cref="SerializationException">Another node could not get the message.</exception>
     public T Pass<T>(T message)
@@ -74,7 +90,7 @@ internal sealed class MessageCheck(ActorSystem system)
 
     private byte[] Write(object message)
     {
-        var bytes = StoredOnlyJson.AsMessage(() => system.Serialization.Serialize(message));
+        var bytes = CallPayloads.Serialize((ExtendedActorSystem)system, message, (FrameBytes - EnvelopeBytes) ?? int.MaxValue).Payload;
         if (bytes.Length > FrameBytes - EnvelopeBytes)
             throw TooLarge(message, bytes.Length);
         return bytes;

@@ -7,8 +7,9 @@ using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
-using Actors.Persistence.Projections;
+using Actors.Projections;
 using Actors.ThinClients;
+using Actors.Timing;
 using Actors.Typed;
 using Akka.Actor;
 using Akka.Actor.Internal;
@@ -40,6 +41,8 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
     private static bool IsInEntity => EntityTurn.Current is not null || InternalCurrentActorCellKeeper.Current is not null;
 
     private CallTable Calls => field ??= CallTable.Of(system);
+
+    private CoordinatedShutdown Shutdown => field ??= CoordinatedShutdown.Get(system);
 
     private ILoggingAdapter Log => field ??= Logging.GetLogger(system, typeof(EntityRef));
 
@@ -90,10 +93,14 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
         _durable?.RequireHandlerFor(message, _upgrades);
         if (_durable is not null && EntityTurn.Current is not null)
             throw new InvalidOperationException($"a Tell from a handler is no part of its write: use Send<{_entity}>");
+        if (_durable is not null && Shutdown.ShutdownReason is not null)
+            throw NotApplied($"this node stops, so it takes no further Tell for {_entity}: send it at another node");
         var sender = EntityTurn.Current is null ? ActorCell.GetCurrentSelfOrNoSender() : null;
         if (_check.IsOnSingleNode && sender is not null)
             sender = new CheckedSender(sender, _check, Log);
-        Region.Tell(Envelope(id, message), sender);
+        var envelope = Envelope(id, message);
+        CausedWrites.NoteCall();
+        Region.Tell(envelope, sender);
     }
 
     public Task WaitForProjectionAsync(string id, string name, TimeSpan? timeout, CancellationToken cancellation)
@@ -106,7 +113,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
 
         return _durable is null
             ? throw new NotSupportedException($"only {_entity} knows its persistence id: use ActorSystem.WaitForProjectionAsync")
-            : system.WaitForProjectionAsync(name, EntityHost.Of(system).ClassOf(type).PersistenceIdOf(id), timeout, cancellation);
+            : EntityProjectionWait.RunAsync(system, name, EntityHost.Of(system).ClassOf(type).PersistenceIdOf(id), timeout, cancellation);
     }
 
     // Not async, because each state machine costs a read a few percent.
@@ -124,7 +131,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
                 ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
             var unrouted = _direct is { Peers: not null } && !IsInEntity ? _direct.Unrouted : null;
             if (unrouted is not null && (unrouted.IsFull() || !_direct!.Admission.Admits(Calls.Count, Calls.Failed)))
-                return Task.FromException<TReply>(Overload());
+                return Task.FromException<TReply>(NotApplied(UnroutedCalls.WhyFull));
             var call = IsOrdinary ? OrdinaryCall<TReply>(id, request, mode) : DurableCall<TReply>(id, request, mode);
             unrouted?.Add(call, (((ShardingEnvelope)call.Request).Message as EntityRequest)?.Payload.Length ?? 0);
             return call.RunAsync(timeout, cancellation);
@@ -135,7 +142,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
         }
     }
 
-    private static EntityFailedException Overload() => new(UnroutedCalls.WhyFull, isTransient: true) { HasChangedNothing = true };
+    private static EntityFailedException NotApplied(string reason) => new(reason, isTransient: true) { HasChangedNothing = true };
 
     private async Task<TReply> AskAfterStartAsync<TReply>(string id, object request, AskMode mode, TimeSpan timeout, CancellationToken stop)
     {

@@ -9,7 +9,7 @@ using Actors.Hosting.Connections;
 using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
-using Actors.Persistence.Projections;
+using Actors.Projections;
 using Actors.Wire;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
@@ -109,7 +109,7 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
                 return await CallAsync(request, answer, stop).ConfigureAwait(false);
             case FrameKind.AwaitProjection when gateway.Declared.Durable.TryGetValue(request.Region, out var entity):
                 var id = entity.PersistenceIdOf(IdIn(request));
-                await system.WaitForProjectionAsync(request.Manifest, id, TimeoutOf(request), stop).ConfigureAwait(false);
+                await EntityProjectionWait.RunAsync(system, request.Manifest, id, TimeoutOf(request), stop).ConfigureAwait(false);
                 return null;
             case FrameKind.Publish:
                 await TopicOf(request).PublishAsync(request.Payload, stop).ConfigureAwait(false);

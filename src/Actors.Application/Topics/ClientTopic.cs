@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Actors.Broadcast;
 using Actors.Calls;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -59,7 +58,7 @@ internal sealed class ClientTopic : ITopicEnd
                 var answer = new GatewayRef(_router, _target, link).CallAsync<byte[]>(fetch, 2 * NodeTopic.FetchWait, stop);
                 var page = TopicPage.Decode(await answer.ConfigureAwait(false));
                 Take(page);
-                var isOfOneNode = BroadcastCursor.Of(_cursor).Run != 0;
+                var isOfOneNode = _cursor >= TopicPage.FirstOfRuns;
                 link = _router.Choose(_target, link, stays: isOfOneNode || page.Payloads.Count > 0);
             }
             catch (Exception e) when (e is EntityFailedException or AskTimeoutException)

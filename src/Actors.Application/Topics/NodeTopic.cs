@@ -39,7 +39,7 @@ internal sealed class NodeTopic : ITopicEnd
             throw new OperationFailedException(Outcome.Unavailable, $"'{_group.Settings.Id}': {ContractGate.WhyClosed}");
         try
         {
-            (await _group.BroadcastAsync(payload).WaitAsync(_timeout, cancellation).ConfigureAwait(false)).EnsureSuccess();
+            (await _group.TryBroadcastAsync(payload).WaitAsync(_timeout, cancellation).ConfigureAwait(false)).EnsureSuccess();
         }
         catch (TimeoutException)
         {
@@ -86,6 +86,9 @@ internal sealed class NodeTopic : ITopicEnd
     private async Task KeepAsync(CancellationToken stop)
     {
         await foreach (var delivered in _group.SubscribeAsync(BroadcastCursor.Start, stop).ConfigureAwait(false))
-            _buffer.Add(delivered.Cursor.Run + delivered.Position, PayloadOf(delivered));
+        {
+            var start = TopicPage.StartOf(delivered.Cursor.Run);
+            _buffer.Add(start + delivered.Position, PayloadOf(delivered), start);
+        }
     }
 }

@@ -2,7 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using Actors.Broadcast;
+using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Typed;
 using Actors.Wire;
 
 namespace Actors;
@@ -39,7 +41,7 @@ public sealed class Topic<TMessage> where TMessage : class
         ArgumentNullException.ThrowIfNull(message);
         cancellation.ThrowIfCancellationRequested();
         var end = await _topic.Started.WaitAsync(cancellation).ConfigureAwait(false);
-        await end.PublishAsync(_codec.Encode(message), cancellation).ConfigureAwait(false);
+        await end.PublishAsync(Encode(message), cancellation).ConfigureAwait(false);
     }
 
     /// <summary>The messages from this call on. It ends with the cancellation or with the actor system.</summary>
@@ -64,6 +66,19 @@ public sealed class Topic<TMessage> where TMessage : class
         }
 
         cancellation.ThrowIfCancellationRequested();
+    }
+
+    private ReadOnlyMemory<byte> Encode(TMessage message)
+    {
+        try
+        {
+            using (new EncodingLimit(BroadcastSettings.MaxMessageBytesLimit))
+                return _codec.Encode(message);
+        }
+        catch (EncodingLimitException e)
+        {
+            throw new OperationFailedException(Outcome.TooLarge, $"the {message.GetType().Name} was not published: {e.Message}");
+        }
     }
 
     // Each listener gets its own object, because it may change it.

@@ -1,5 +1,5 @@
+using System.IO.Hashing;
 using System.Runtime.CompilerServices;
-using Actors.Broadcast;
 using Actors.Replication;
 using Actors.Wire;
 
@@ -11,6 +11,13 @@ internal sealed record TopicPage(long Cursor, IReadOnlyList<ReadOnlyMemory<byte>
 {
     /// <summary>In place of a cursor: the reader wants only the latest place.</summary>
     public const long Present = -1;
+
+    /// <summary>Cursors from this one on belong to one run of one node. Lower ones are the positions of a log.</summary>
+    public const long FirstOfRuns = 1_000_000_000_000_000;
+
+    /// <summary>The cursor before the first message of a run. A hash spreads the runs over 62 bits, so their cursors do not meet.</summary>
+    /// <param name="run">See <see cref="Broadcast.BroadcastCursor.Run"/>.</param>
+    public static long StartOf(long run) => run == 0 ? 0 : FirstOfRuns + (long)(XxHash3.HashToUInt64(BitConverter.GetBytes(run)) >> 2);
 
     public static TopicPage Decode(byte[] bytes)
     {
@@ -46,12 +53,14 @@ internal sealed class TopicBuffer(long maxBytes, ListenerScheduler scheduler, Ca
     private readonly Deque<ReadOnlyMemory<byte>> _payloads = new();
     private readonly HashSet<TaskCompletionSource> _idleListeners = [];
     private TaskCompletionSource? _next;
+    private long _start;
     private long _last;
     private long _bytes;
 
     public long Last => Interlocked.Read(ref _last);
 
-    public void Add(long cursor, ReadOnlyMemory<byte> payload)
+    /// <param name="start">See <see cref="TopicPage.StartOf"/>.</param>
+    public void Add(long cursor, ReadOnlyMemory<byte> payload, long start = 0)
     {
         lock (_lock)
         {
@@ -60,6 +69,7 @@ internal sealed class TopicBuffer(long maxBytes, ListenerScheduler scheduler, Ca
                 _bytes -= _payloads.PopFront().Length;
             _payloads.PushBack(payload);
             _bytes += payload.Length;
+            _start = start;
             _last = cursor;
             _next?.SetResult();
             _next = null;
@@ -101,7 +111,7 @@ internal sealed class TopicBuffer(long maxBytes, ListenerScheduler scheduler, Ca
                 return new TopicPage(_last, [default]);
 
             var before = _last - _payloads.Count;
-            var isComplete = after >= before || (after == 0 && BroadcastCursor.Of(before).Position == 0);
+            var isComplete = after >= before || (after == 0 && before == _start);
             List<ReadOnlyMemory<byte>> page = isComplete ? [] : [default];
             var cursor = Math.Clamp(after, before, _last);
             for (var bytes = 0; cursor < _last && bytes < pageBytes; cursor++)
@@ -140,5 +150,10 @@ internal sealed class TopicBuffer(long maxBytes, ListenerScheduler scheduler, Ca
     private bool HasNews(long after) => after < _last || IsOfOtherRun(after);
 
     // Without a log, each run of each node has its own cursors. The start is the same in all.
-    private bool IsOfOtherRun(long cursor) => cursor > 0 && BroadcastCursor.Of(cursor).Run != BroadcastCursor.Of(_last).Run;
+    private bool IsOfOtherRun(long cursor)
+    {
+        if (_start == 0)
+            return cursor >= TopicPage.FirstOfRuns;
+        return cursor > 0 && (cursor < _start || cursor > _last);
+    }
 }

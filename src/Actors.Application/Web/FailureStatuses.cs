@@ -1,6 +1,7 @@
 using Actors.Persistence;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Timing;
 using Akka.Actor;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Diagnostics;
@@ -13,7 +14,7 @@ using static Microsoft.AspNetCore.Http.StatusCodes;
 
 namespace Actors;
 
-/// <summary>Answers a web request that has failed in a group or an entity. The answer says whether the call may have counted.</summary>
+/// <summary>Answers a web request that has failed in a group or an entity. The answer says whether any of its calls may count.</summary>
 /// <remarks>It hooks into the application's exception handler, into the page for developers, and into a handler of its own.</remarks>
 internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<FailureStatuses> log)
     : IExceptionHandler, IDeveloperPageExceptionFilter, IStartupFilter
@@ -24,7 +25,8 @@ internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<F
         .AddSingleton<IDeveloperPageExceptionFilter, FailureStatuses>()
         .AddSingleton<IStartupFilter, FailureStatuses>();
 
-    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.UseExceptionHandler());
+    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) =>
+        app => next(app.Use(WatchWritesAsync).UseExceptionHandler());
 
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
@@ -50,6 +52,14 @@ internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<F
             ? AnswerAsync(errorContext.HttpContext, errorContext.Exception, status, TextOf(errorContext.Exception))
             : next(errorContext);
 
+    private static async Task WatchWritesAsync(HttpContext context, RequestDelegate next)
+    {
+        var caused = new CausedWrites();
+        caused.MakeCurrent();
+        context.Features.Set(caused);
+        await next(context).ConfigureAwait(false);
+    }
+
     private static int? StatusOf(Exception failure) => failure switch
     {
         _ when failure.Has(FailureMark.InvalidEntityId) => Status400BadRequest,
@@ -62,21 +72,12 @@ internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<F
         _ => null,
     };
 
-    /// <summary>True only if no attempt of the failed call has taken effect, or still can.</summary>
-    private static bool IsNotApplied(Exception failure) => failure switch
-    {
-        _ when failure.Has(FailureMark.InvalidEntityId) => true,
-        _ when failure.Has(FailureMark.MayBeApplied) => false,
-        OperationFailedException refusal => refusal.NotApplied,
-        _ => failure is RequestMemoryFullException or EntityFailedException { NotApplied: true },
-    };
-
     private static string TextOf(Exception failure) =>
         failure is FailureReplyException reply ? $"{reply.TypeName}: {reply.Message}" : failure.Message;
 
     private async Task AnswerAsync(HttpContext context, Exception failure, int status, string? detail)
     {
-        var isNotApplied = IsNotApplied(failure);
+        var isNotApplied = failure.IsNotApplied() && context.Features.Get<CausedWrites>() is { MayCount: false };
         context.Response.StatusCode = status;
         if (isNotApplied && status is Status503ServiceUnavailable)
             context.Response.Headers.RetryAfter = "1";

@@ -183,9 +183,9 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
         return Json.Write(edition).Length <= 28_000 ? edition : throw new ConfigurationException("distribution has too many hosts and origins: divide them among several distributions");
     }
 
-    private async Task<T> SubmitAsync<T>(ControlRequest request, TimeSpan? timeout = null) => Read<T>(await Group.SubmitAsync(Json.Write(request), Token, timeout));
+    private async Task<T> SubmitAsync<T>(ControlRequest request, TimeSpan? timeout = null) => Read<T>(await Group.TrySubmitAsync(Json.Write(request), Token, timeout));
 
-    private async Task<T> QueryAsync<T>(ControlRequest request, TimeSpan? timeout = null) => Read<T>(await Group.QueryAsync(Json.Write(request), ReadMode.Barrier, timeout));
+    private async Task<T> QueryAsync<T>(ControlRequest request, TimeSpan? timeout = null) => Read<T>(await Group.TryQueryAsync(Json.Write(request), ReadMode.Barrier, timeout));
 
     private static T Read<T>(GroupReply reply) => reply.Outcome is Outcome.Ok ? Json.Read<T>(reply.Payload.Span) : throw new OperationFailedException(reply.Outcome, reply.Error);
 }

@@ -8,8 +8,8 @@ namespace Actors.Edge.Fetching;
 /// <summary>Judges the answers of edges of an earlier version, which may have stored one user's answer for all.</summary>
 internal static class LegacyAnswers
 {
-    /// <summary>In <see cref="PeerRequest.Header"/> of an answer: its edge checks each copy for personal headers.</summary>
-    public const string Mark = "checked";
+    /// <summary>In <see cref="PeerRequest.Header"/> of an answer: its edge shares a personal answer only if that is public.</summary>
+    public const string Mark = "public-only";
 
     /// <param name="response">An answer without the <see cref="Mark"/>.</param>
     public static bool MayBeOfOtherUser(HttpResponseMessage response, Visit visit, DateTimeOffset now)

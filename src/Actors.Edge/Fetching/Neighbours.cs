@@ -152,7 +152,8 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
         try
         {
             response = await node.Links.SendAsync(hop.Edge.Address, For, end.Token);
-            var isMarked = response.Headers.Remove(PeerRequest.Header);
+            var isMarked = response.Headers.TryGetValues(PeerRequest.Header, out var marks) && marks.Contains(LegacyAnswers.Mark);
+            response.Headers.Remove(PeerRequest.Header);
             var isFailure = response.Headers.Contains(PeerRequest.Failure);
             if (isMarked || isFailure || !LegacyAnswers.MayBeOfOtherUser(response, visit, node.Time.GetUtcNow()))
                 return response;

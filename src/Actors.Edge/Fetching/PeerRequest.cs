@@ -31,6 +31,7 @@ internal sealed record PeerRequest(Role Role, string Distribution, long Edition,
     public const string Failure = "Proxy-Status";
 
     private const string ByProxy = "by-proxy";
+    private const string Checked = "checked";
 
     /// <summary>The viewer has come through a trusted proxy. An edge of an earlier version neither sends nor reads it.</summary>
     public bool IsByProxy { get; init; }
@@ -51,7 +52,7 @@ internal sealed record PeerRequest(Role Role, string Distribution, long Edition,
             ? new PeerRequest(role, id, edition, fence)
             {
                 Viewer = ViewerOf(rest),
-                WantsMark = rest is [_, _, _, LegacyAnswers.Mark, ..],
+                WantsMark = rest is [_, _, _, Checked, ..],
                 IsByProxy = rest is [_, _, _, _, .., ByProxy],
             }
             : null;
@@ -60,7 +61,7 @@ internal sealed record PeerRequest(Role Role, string Distribution, long Edition,
 
     public override string ToString() => $"{Role} {Distribution} {Edition} {Fence}"
         + (Viewer is null ? "" : $" {Viewer.Scheme} {Viewer.Host} {Viewer.Address?.ToString() ?? "-"}")
-        + (WantsMark ? $" {LegacyAnswers.Mark}" : "") + (Viewer?.StickyOrigin is { } position ? $" {position}" : "")
+        + (WantsMark ? $" {Checked}" : "") + (Viewer?.StickyOrigin is { } position ? $" {position}" : "")
         + (IsByProxy ? $" {ByProxy}" : "");
 
     private static bool Allows(Role role, string method) => role switch

@@ -111,7 +111,8 @@ internal sealed class Follower
     /// <summary>Gets each change at its commit, in a network that has no broadcast group.</summary>
     public async Task WatchControlAsync()
     {
-        await foreach (var change in _node.Control.Group.WatchWithPositionsAsync(default, null, _node.Jobs.Stopping))
+        var changes = _node.Control.Group.WatchReplicaAsync(prefix: default, after: null, withPositions: true, _node.Jobs.Stopping);
+        await foreach (var change in changes)
         {
             if (!change.IsPosition)
                 await ApplyAsync(Json.Read<News>(change.Payload.Span));

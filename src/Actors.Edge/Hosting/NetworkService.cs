@@ -141,8 +141,8 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
     /// <summary>Each member broadcasts each change when it applies it. The primary is the first, and the revision makes the repeats harmless.</summary>
     private async Task PublishAsync()
     {
-        await foreach (var news in Node.Control.Group.WatchAsync(default, null, Node.Jobs.Stopping))
-            await _broadcast!.BroadcastAsync(news.Payload);
+        await foreach (var news in Node.Control.Group.WatchReplicaAsync(default, after: null, withPositions: false, Node.Jobs.Stopping))
+            await _broadcast!.TryBroadcastAsync(news.Payload);
     }
 
     private async Task ListenAsync()
@@ -161,7 +161,8 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
             try
             {
                 // The edges of a shield's region may not have joined yet.
-                await (Node.Control with { Network = Node.Settings }).CreateAsync(Node.Settings.Distributions[name], name);
+                var settings = Presets.RequireChosen(Node.Settings.Distributions[name]);
+                await (Node.Control with { Network = Node.Settings }).CreateAsync(settings, name);
             }
             catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
             {

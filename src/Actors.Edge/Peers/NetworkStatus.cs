@@ -126,7 +126,7 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
             if (StateOf(edge) is Silent or "cut off" or "behind" && reports.Exists(other => other.Revision > revision))
                 yield return $"has not confirmed the changes and invalidations after revision {revision}";
             if (revision < lastWithdrawal && edge.Report is not { IsJoining: true })
-                yield return "may still accept a withdrawn key for distributions with when-cut-off = serve";
+                yield return "may still accept a withdrawn key: until its lease ends, or with keys-when-cut-off = trust";
             if (edge.IsLive && edge.ClockAhead - node.Time.Correction is var ahead && ahead.Duration() > NetworkTime.Tolerance)
                 yield return $"has a clock that is {ahead.Duration().TotalSeconds:F0} s {(ahead.Ticks > 0 ? "ahead" : "behind")}: set it, for example by NTP";
             if (edge.Report?.Certificates?.Trouble is { } trouble)

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Enumeration;
 using System.Net;
 using System.Net.Security;
+using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Edge.Control;
 using Actors.Edge.Peers;
@@ -23,7 +24,10 @@ internal sealed partial class Site
 
     public static readonly PurgeTarget Everything = new(PurgeKind.Prefix, KeyScheme);
 
+    private static readonly SearchValues<char> ReadInSeveralWays = SearchValues.Create("%;\\ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+
     private readonly Trial _before;
+    private readonly bool _hasOnlyPlainPatterns;
     private readonly bool _hasPathRules;
     private readonly HiddenBehavior[] _hidden;
 
@@ -52,7 +56,9 @@ internal sealed partial class Site
         ReadsCookies = sticky.Length > 0 || settings.Behaviors.Any(behavior => behavior.BypassCookies is not null);
         Limiters = log.Limiters;
         LimitsViewers = settings.Behaviors.Any(behavior => behavior.Limits is not null);
-        _hasPathRules = LimitsSomePaths || !settings.Redirects.IsEmpty || !settings.Rewrites.IsEmpty;
+        GuardsSomePaths = Routes.Length > 1 && (LimitsViewers || settings.Behaviors.Any(behavior => behavior.OwnGuards != Guards.None));
+        _hasOnlyPlainPatterns = settings.Behaviors.All(behavior => IsPlain(behavior.Cache.Path));
+        _hasPathRules = GuardsSomePaths || !settings.Redirects.IsEmpty || !settings.Rewrites.IsEmpty;
     }
 
     public string Id { get; }
@@ -72,8 +78,8 @@ internal sealed partial class Site
     public RateLimiters Limiters { get; }
     public bool LimitsViewers { get; }
 
-    /// <summary>The spelling of a path could decide on its <see cref="ViewerLimits"/>.</summary>
-    public bool LimitsSomePaths => LimitsViewers && Routes.Length > 1;
+    /// <summary>The spelling of a path could decide on its <see cref="Guards"/>.</summary>
+    public bool GuardsSomePaths { get; }
 
     /// <summary>The keys for all hosts and schemes begin with it, so an invalidation covers them all.</summary>
     /// <remarks>Null in a single edge.</remarks>
@@ -120,19 +126,16 @@ internal sealed partial class Site
             FileSystemName.MatchesSimpleExpression(Uri.UnescapeDataString(route.Behavior.Cache.Path), decoded, ignoreCase: false);
     }
 
-    /// <summary>Reads a path as a tolerant origin does, and finds its routes to that origin. Their limits count too.</summary>
+    /// <summary>Reads a path as a tolerant origin does, and finds its other routes to that origin. Their guards count too.</summary>
     /// <remarks>Such an origin ignores case, parameters and empty segments. It decodes before or after it drops parameters.</remarks>
-    public IEnumerable<Route> LooseRoutesOf(Route from, string path)
+    /// <param name="from">The route of the path as it is written.</param>
+    public Route[] OtherReadingsOf(Route from, ReadOnlySpan<char> target)
     {
-        foreach (var reading in (string[])[path, Parameters().Replace(path, "")])
-        {
-            var decoded = Uri.UnescapeDataString(Uri.UnescapeDataString(reading)).Replace('\\', '/');
-            var plain = EmptySegments().Replace(Parameters().Replace(decoded, ""), "/");
-            yield return FirstAtServerOf(
-                from, route => FileSystemName.MatchesSimpleExpression(Uri.UnescapeDataString(route.Behavior.Cache.Path), plain));
-            if (!path.Contains(';', StringComparison.Ordinal))
-                yield break;
-        }
+        var path = PathOf(target);
+        if (!GuardsSomePaths || (_hasOnlyPlainPatterns && IsPlain(path)))
+            return [];
+        string[] readings = path.Contains(';') ? [path.ToString(), Parameters().Replace(path.ToString(), "")] : [path.ToString()];
+        return [.. readings.Select(reading => LooseRouteOf(from, reading)).Where(route => !ReferenceEquals(route, from))];
     }
 
     /// <summary>What the origin may send after a rewrite: the new path, and its index object. Empty without a rewrite.</summary>
@@ -151,6 +154,9 @@ internal sealed partial class Site
     private static ReadOnlySpan<char> PathOf(ReadOnlySpan<char> target) =>
         target.IndexOf('?') is >= 0 and var query ? target[..query] : target;
 
+    private static bool IsPlain(ReadOnlySpan<char> path) =>
+        Ascii.IsValid(path) && !path.ContainsAny(ReadInSeveralWays) && path.IndexOf("//") < 0 && path.IndexOf("/./") < 0;
+
     private static Func<Route, bool> Fitting(string path) => route => route.Fits(PathForm.Of(path));
 
     [GeneratedRegex(";[^/]*")]
@@ -163,17 +169,23 @@ internal sealed partial class Site
     private bool IsJudgedOnlyBy(Route route, ReadOnlySpan<char> host, ReadOnlySpan<char> path)
     {
         var name = (host.IndexOf(':') is >= 0 and var port ? host[..port] : host).TrimEnd('.');
-        if (Settings.Redirects.Find(name, path) is not null || (LimitsSomePaths && HasOtherReading(path.ToString())))
+        if (Settings.Redirects.Find(name, path) is not null || OtherReadingsOf(route, path) is not [])
             return false;
         foreach (var (target, rewritten) in RewrittenObjectsOf(route, name, path))
         {
-            if (!ReferenceEquals(target, route) || (LimitsSomePaths && HasOtherReading(rewritten)))
+            if (!ReferenceEquals(target, route) || OtherReadingsOf(route, rewritten) is not [])
                 return false;
         }
 
         return true;
+    }
 
-        bool HasOtherReading(string text) => LooseRoutesOf(route, text).Any(other => !ReferenceEquals(other, route));
+    private Route LooseRouteOf(Route from, string reading)
+    {
+        var decoded = Uri.UnescapeDataString(Uri.UnescapeDataString(reading)).Replace('\\', '/');
+        var plain = EmptySegments().Replace(Parameters().Replace(decoded, ""), "/");
+        return FirstAtServerOf(
+            from, route => FileSystemName.MatchesSimpleExpression(Uri.UnescapeDataString(route.Behavior.Cache.Path), plain));
     }
 
     /// <summary>At another server, the same path is another object. So a route to that server neither guards nor opens it.</summary>

@@ -74,12 +74,13 @@ internal sealed class ViewerGate
             return ToHttps();
         if (IsOwnPreflight(asked))
             return new(200, "This path allows requests from other sites.");
-        var refusal = CheckPath(asked, AskedPath) ?? CheckSignature(asked, null) ?? CheckRewrite(asked, AskedPath, null)
-            ?? CheckMethod(asked) ?? CheckSize(asked);
+        Route[] readings = [asked, .. asked.Site.OtherReadingsOf(asked, AskedPath)];
+        var refusal = CheckPath(asked, AskedPath) ?? CheckSignature(asked, null) ?? CheckAccessOfReadings(asked, AskedPath, null)
+            ?? CheckRewrite(asked, AskedPath, null) ?? FirstRefusal(readings, CheckMethod) ?? CheckSize(readings);
         if (index is not null)
             refusal ??= CheckViewer(route, AskedPath + index) ?? CheckPath(route, AskedPath + index)
                 ?? (route.SignedBy == asked.SignedBy ? null : CheckSignature(route, null))
-                ?? CheckRewrite(route, AskedPath + index, null);
+                ?? CheckAccessOfReadings(route, AskedPath + index, null) ?? CheckRewrite(route, AskedPath + index, null);
         if (refusal is not null)
             return refusal;
         var signature = _usesSignature ? _signature : null;
@@ -117,7 +118,8 @@ internal sealed class ViewerGate
         var route = _arrival.Site.RouteOf(path);
         var refusal = route.IsHttpsOnly && !_request.IsHttps
             ? ToHttps()
-            : CheckViewer(route, path) ?? CheckPath(route, path) ?? CheckSignature(route, path) ?? CheckRewrite(route, path, path);
+            : CheckViewer(route, path) ?? CheckPath(route, path) ?? CheckSignature(route, path)
+                ?? CheckAccessOfReadings(route, path, path) ?? CheckRewrite(route, path, path);
         if (refusal is null)
             Enter(route, path);
         return refusal;
@@ -125,6 +127,9 @@ internal sealed class ViewerGate
 
     private static string RawPath(HttpRequest request) =>
         request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
+
+    private static OwnAnswer? FirstRefusal(Route[] routes, Func<Route, OwnAnswer?> check) =>
+        routes.Select(check).FirstOrDefault(refusal => refusal is not null);
 
     private void Enter(Route route, string target)
     {
@@ -150,16 +155,19 @@ internal sealed class ViewerGate
     {
         if (!IsGetOrHeadAtOrigin)
             return false;
-        if (HttpMethods.IsConnect(_request.Method) || Route.SkipsCache(_cookies))
+        if (HttpMethods.IsConnect(_request.Method) || SkipsCache(Route, Target))
             return true;
-        foreach (var (target, _) in RewrittenObjectsOf(Route, Target))
+        foreach (var (target, rewritten) in RewrittenObjectsOf(Route, Target))
         {
-            if (!ReferenceEquals(target, Route) && target.SkipsCache(_cookies))
+            if (SkipsCache(target, rewritten))
                 return true;
         }
 
         return false;
     }
+
+    private bool SkipsCache(Route route, string path) =>
+        route.SkipsCache(_cookies) || Array.Exists(route.Site.OtherReadingsOf(route, path), other => other.SkipsCache(_cookies));
 
     private (Route Route, string Path)[] RewrittenObjectsOf(Route route, string target) =>
         _arrival.Site.Settings.Rewrites.IsEmpty ? [] : _arrival.Site.RewrittenObjectsOf(route, _arrival.Viewer.Name, target);
@@ -195,9 +203,15 @@ internal sealed class ViewerGate
     /// <summary>Another spelling of a path escapes no limit.</summary>
     private OwnAnswer? CheckViewer(Route route, string path) => _limits?.Check(route) ?? CheckReadings(route, path);
 
-    private OwnAnswer? CheckReadings(Route route, string path) => route.Site.LimitsSomePaths
-        ? route.Site.LooseRoutesOf(route, path).Select(_limits!.Check).FirstOrDefault(refusal => refusal is not null)
-        : null;
+    private OwnAnswer? CheckReadings(Route route, string path) =>
+        _limits is null ? null : FirstRefusal(route.Site.OtherReadingsOf(route, path), _limits.Check);
+
+    /// <param name="page">See <see cref="CheckSignature"/>.</param>
+    private OwnAnswer? CheckAccessOfReadings(Route route, string path, string? page) =>
+        route.Site.OtherReadingsOf(route, path) is [_, ..] others ? FirstRefusal(others, other => CheckAccess(other, page)) : null;
+
+    private OwnAnswer? CheckAccess(Route route, string? page) =>
+        route.IsHttpsOnly && !_request.IsHttps ? ToHttps() : CheckSignature(route, page);
 
     /// <summary>A rewrite opens nothing. The viewer must also pass the checks of the new path, if that has the same server.</summary>
     /// <param name="page">See <see cref="CheckSignature"/>.</param>
@@ -207,10 +221,10 @@ internal sealed class ViewerGate
         {
             var refusal = UrlRule.HasDotSegment(rewritten)
                 ? new(400, "A rewritten path may not contain the segments '.' and '..'.")
-                : CheckPath(route.Site.RouteOf(rewritten), rewritten) ?? CheckReadings(route, rewritten);
-            var needsHttps = target.IsHttpsOnly && !_request.IsHttps;
+                : CheckPath(route.Site.RouteOf(rewritten), rewritten) ?? CheckReadings(target, rewritten);
             if (!ReferenceEquals(target, route))
-                refusal ??= _limits?.Check(target) ?? (needsHttps ? ToHttps() : CheckSignature(target, page));
+                refusal ??= _limits?.Check(target) ?? CheckAccess(target, page);
+            refusal ??= CheckAccessOfReadings(target, rewritten, page);
             if (refusal is not null)
                 return refusal;
         }
@@ -221,7 +235,7 @@ internal sealed class ViewerGate
     private OwnAnswer? CheckPath(Route route, string path) =>
         _signature is not null && !IsPlain(route, path)
             ? new(403, "This distribution has private paths, so a path may not contain .., //, %2F, %5C, a semicolon or needless escapes.")
-        : (route.Behavior.HasFolder || route.Site.LimitsSomePaths) && OriginAddress.MayLeaveFolder(path)
+        : (route.Behavior.HasFolder || route.Site.GuardsSomePaths) && OriginAddress.MayLeaveFolder(path)
             ? new(400, "A path may not contain an escaped '..'.")
         : null;
 
@@ -239,7 +253,7 @@ internal sealed class ViewerGate
             SignedServers(route).Select(server => server + (page ?? RawPath(_request) + signature.OtherQuery.Value)),
             _arrival.Viewer.Address, _time.GetUtcNow(), id => _arrival.KeyOf(id, route.SignedBy!)) is { } refusal)
             return new(403, refusal);
-        if (signature is not null && route.Site.Settings.Asks && !hasLease)
+        if (signature is not null && !hasLease && !route.Site.Settings.TrustsKeysWhenCutOff)
             return new(503, "This edge is cut off, so it does not know whether the key is still valid.", ("Retry-After", "1"));
         return null;
     }
@@ -263,10 +277,10 @@ internal sealed class ViewerGate
         return new(405, text, ("Allow", allowed));
     }
 
-    private OwnAnswer? CheckSize(Route route)
+    private OwnAnswer? CheckSize(Route[] routes)
     {
         var size = _request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>();
-        var limit = route.MaxUpload(size?.MaxRequestBodySize);
+        var limit = routes.Min(route => route.MaxUpload(size?.MaxRequestBodySize));
         var isHttp1 = !HttpProtocol.IsHttp2(_request.Protocol) && !HttpProtocol.IsHttp3(_request.Protocol);
 
         // Without a limit of its own, the server reads a refused body for some seconds. Else a reset could overtake the answer.

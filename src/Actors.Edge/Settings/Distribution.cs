@@ -15,6 +15,8 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
 {
     public const string PathMeaning = "the paths that the other settings are for, such as \"/images/*\"";
 
+    private const string KeysWhenCutOff = "keys-when-cut-off";
+
     /// <summary>See <see cref="Spellings"/>.</summary>
     public IReadOnlyList<string> Misleading { get; init; } = [];
 
@@ -24,6 +26,9 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
     public UrlRules Rewrites { get; private init; } = UrlRules.None;
 
     public TrafficAlarm? Alarm { get; private init; }
+
+    /// <summary>An edge without a lease still serves private content, although a key may have been withdrawn.</summary>
+    public bool TrustsKeysWhenCutOff { get; private init; }
 
     /// <summary>The network orders certificates for the hosts.</summary>
     public bool UsesAcme { get; private init; }
@@ -47,7 +52,7 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
         var block = SettingsBlock.Of(SettingsDocument.ToHocon(Presets.Expand(JsonNode.Parse(json)!.AsObject())), name,
         [
             "hosts", "when-cut-off", "certificate", "acme", "behaviors", TrafficAlarm.Key, UrlRules.Redirects, UrlRules.Rewrites,
-            .. Behavior.Keys,
+            KeysWhenCutOff, .. Behavior.Keys,
         ]);
         var usual = Behavior.Read("*", block, block, network);
         var behaviors = new List<Behavior>();
@@ -65,8 +70,13 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
         if (Array.Find(hosts, host => host.EndsWith($".{network.Domain}", StringComparison.Ordinal) && DistributionId.IsId(host.Split('.')[0])) is { } given)
             throw block.Fault("hosts", $"has {given}, but only the network gives such names: choose another name");
         var certificate = block.Has("certificate") ? Name(block, "certificate") : null;
-        var read = new Distribution(hosts, block.Word("when-cut-off", ["serve", "ask"]) == "ask", certificate, [.. behaviors, usual])
+        var asks = block.Word("when-cut-off", ["serve", "ask"]) == "ask";
+        var trustsKeys = block.Word(KeysWhenCutOff, ["refuse", "trust"]) == "trust";
+        if (asks && trustsKeys)
+            throw block.Fault(KeysWhenCutOff, "= trust would break the time bound of when-cut-off = ask: keep one of them");
+        var read = new Distribution(hosts, asks, certificate, [.. behaviors, usual])
         {
+            TrustsKeysWhenCutOff = trustsKeys,
             UsesAcme = block.Switch("acme", false),
             Alarm = TrafficAlarm.Read(block),
             Misleading = [.. misleading, .. behaviors.Append(usual).Select(Spellings.OfHostHeader).OfType<string>().Distinct()],

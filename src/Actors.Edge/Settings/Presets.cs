@@ -31,6 +31,16 @@ internal static class Presets
 
     public static string Names => string.Join(", ", All.Keys);
 
+    /// <summary>For a new distribution. Files may be kept for a day where the origin states no lifetime, but pages may not.</summary>
+    /// <exception cref="ConfigurationException">The settings have an origin, and do not say what kind of site it is.</exception>
+    public static JsonObject RequireChosen(JsonObject given)
+    {
+        var hasChosen = given.ContainsKey(Key) || given.ContainsKey("default-time");
+        if (hasChosen || !given.ContainsKey("origin"))
+            return given;
+        throw new ConfigurationException($"distribution.{Key} is missing: choose one of {Names}, or set default-time yourself");
+    }
+
     /// <summary>Replaces each preset by its settings. The settings beside it go first.</summary>
     /// <exception cref="ConfigurationException">A preset is unknown.</exception>
     public static JsonObject Expand(JsonObject given)

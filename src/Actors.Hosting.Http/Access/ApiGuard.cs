@@ -10,6 +10,9 @@ internal sealed class ApiGuard(NodeInfo node, TokenStore tokens, ForeignPages pa
 {
     private const string Scheme = "Bearer ";
 
+    public const string OnlyForMonitoring =
+        "this application has no token, so it serves only health and metrics: set actors.tls.folder, or actors.insecure = on";
+
     public static bool HasPolicy(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IAllowAnonymous>() is null
         && (endpoint.Metadata.GetMetadata<IAuthorizeData>() is not null
             || endpoint.Metadata.GetMetadata<AuthorizationPolicy>() is not null);
@@ -34,6 +37,9 @@ internal sealed class ApiGuard(NodeInfo node, TokenStore tokens, ForeignPages pa
             return null;
         var hasPolicy = HasPolicy(context.GetEndpoint()!);
         var needsToken = !hasPolicy && (tokens.IsRequired || !mayBeOpen);
+        if (node.IsOnlyForMonitoring && !needsToken && route.Path != RouteTable.MetricsPath)
+            throw new ProblemException(new Problem(403, "forbidden", OnlyForMonitoring));
+
         // A page that reaches this node under its own host name has neither the token nor the cookies of a login.
         if (!(hasPolicy || needsToken) || node.Access.Hosts.Count > 0)
             pages.RequireHost(context);

@@ -33,8 +33,7 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
     {
         if (group is OutsideGroup outside)
             throw new ProblemException(new Problem(409, "not-a-member", outside.Refusal));
-        var lastId = EventStream.ResumeAfter(context.Request, new Query(context, "after"));
-        BroadcastCursor? after = lastId is { } number ? BroadcastCursor.Of(number) : null;
+        var after = CursorOf(context.Request, new Query(context, "after"));
         var cursor = after;
         var isResumed = after is not null;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
@@ -59,11 +58,24 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
         }
     }
 
+    private static BroadcastCursor? CursorOf(HttpRequest request, Query query)
+    {
+        const string Header = "Last-Event-ID";
+        var lastId = request.Headers[Header].ToString();
+        if (lastId.Length > 0)
+            return Parse(lastId, Header);
+        return query.Has("after") ? Parse(Encoding.UTF8.GetString(query.Bytes("after")), "after") : null;
+
+        static BroadcastCursor Parse(string text, string parameter) => BroadcastCursor.TryParse(text, out var cursor)
+            ? cursor
+            : throw new ProblemException(Problem.BadParameter(parameter, "must be the id of an event of this group, or a position"));
+    }
+
     private static async Task<(BroadcastResult Result, MessageId Id)> OutcomeAsync(IBroadcastGroup group, ReadOnlyMemory<byte> payload, CancellationToken end)
     {
         try
         {
-            return await group.BroadcastAsync(payload).WaitAsync(Patience, end);
+            return await group.TryBroadcastAsync(payload).WaitAsync(Patience, end);
         }
         catch (TimeoutException)
         {

@@ -55,7 +55,7 @@ internal sealed class GroupsEndpoint(IGroupCatalog catalog)
         if (wanted?.Name is not { } name)
             throw new ProblemException(Problem.BadParameter("body", "must be JSON such as {\"name\": \"orders\", \"settings\": {\"commit\": \"majority\"}}; all values are texts"));
         var settings = wanted.Settings ?? [];
-        var (result, error) = await (isKeyspace ? catalog.CreateKeyspaceAsync(name, settings) : catalog.CreateAsync(name, settings));
+        var (result, error) = await (isKeyspace ? catalog.TryCreateKeyspaceAsync(name, settings) : catalog.TryCreateAsync(name, settings));
         if (result is GroupCreation.Waiting)
         {
             context.Response.StatusCode = 202;

@@ -26,10 +26,10 @@ internal static class KeysEndpoints
         var withExpiry = query.OneOf("expiry", "false", "true") == "true";
         if (withExpiry && (query.Has("at-least") || query.Has("max-age-ms")))
             throw new ProblemException(Problem.BadParameter("expiry", "cannot go with at-least or max-age-ms"));
-        var result = withExpiry ? await group.GetWithExpiryAsync(KeyOf(context), mode)
+        var result = withExpiry ? await group.TryGetWithExpiryAsync(KeyOf(context), mode)
             : mode is ReadMode.Stale or ReadMode.Near || atLeast > 0
-            ? await group.GetRecentAsync(KeyOf(context), mode, atLeast, query.Has("max-age-ms") ? maxAge : null)
-            : await group.GetAsync(KeyOf(context), mode);
+            ? await group.TryGetRecentAsync(KeyOf(context), mode, atLeast, query.Has("max-age-ms") ? maxAge : null)
+            : await group.TryGetAsync(KeyOf(context), mode);
         Describe(context.Response, result, mode);
         ThrowUnlessOk(result);
         if (!result.Found)
@@ -57,15 +57,15 @@ internal static class KeysEndpoints
         var value = await RequestBody.ReadAsync(context.Request, KeyValueLimits.MaxValueBytes, "value");
         var condition = await PreconditionAsync(context.Response, group, key, conditions, token);
         Answer(context.Response, timeToLive is { } time
-            ? await group.PutExpiringAsync(key, value, time, condition, token)
-            : await group.PutAsync(key, value, condition, token));
+            ? await group.TryPutExpiringAsync(key, value, time, condition, token)
+            : await group.TryPutAsync(key, value, condition, token));
     }
 
     public static async Task DeleteAsync(HttpContext context, KeyValueClient group)
     {
         _ = new Query(context);
         var (key, conditions, token) = (KeyOf(context), new Conditions(context.Request), TokenOf(context.Request));
-        var result = await group.DeleteAsync(key, await PreconditionAsync(context.Response, group, key, conditions, token), token);
+        var result = await group.TryDeleteAsync(key, await PreconditionAsync(context.Response, group, key, conditions, token), token);
         Answer(context.Response, result);
         if (!result.Changed)
             throw new ProblemException(Problem.NoSuchKey());
@@ -93,7 +93,7 @@ internal static class KeysEndpoints
     private static async Task ExpireAsync(HttpContext context, KeyValueClient group, TimeSpan? timeToLive)
     {
         RefuseConditions(context.Request);
-        var result = await group.CommitAsync(new KeyValueTransaction().Expire(KeyOf(context), timeToLive), TokenOf(context.Request));
+        var result = await group.TryCommitAsync(new KeyValueTransaction().Expire(KeyOf(context), timeToLive), TokenOf(context.Request));
         Describe(context.Response, result);
         ThrowUnlessOk(result);
         context.Response.StatusCode = result.Changes > 0 ? StatusCodes.Status204NoContent : throw new ProblemException(Problem.NoSuchKey());
@@ -102,7 +102,7 @@ internal static class KeysEndpoints
     private static async Task IncrementAsync(HttpContext context, KeyValueClient group, long by)
     {
         RefuseConditions(context.Request);
-        var result = await group.IncrementAsync(KeyOf(context), by, TokenOf(context.Request));
+        var result = await group.TryIncrementAsync(KeyOf(context), by, TokenOf(context.Request));
         Describe(context.Response, result);
         ThrowUnlessOk(result);
         Tag(context.Response, result.Revision);
@@ -116,7 +116,7 @@ internal static class KeysEndpoints
         var (key, token) = (KeyOf(context), TokenOf(context.Request));
         var body = await RequestBody.ReadAsync(context.Request, MaxCasDocumentBytes, "body");
         var (expected, value) = ParseCas(body);
-        Answer(context.Response, await group.CompareAndSetAsync(key, expected, value, token));
+        Answer(context.Response, await group.TryCompareAndSetAsync(key, expected, value, token));
     }
 
     private static (byte[] Expected, byte[] Value) ParseCas(ReadOnlyMemory<byte> body)
@@ -213,7 +213,7 @@ internal static class KeysEndpoints
         // A repeated request could require another revision. It would then be another command with the same token.
         if (conditions.HasMatch && token.Length > 0)
             throw new ProblemException(Problem.BadParameter("If-Match", "must be a single revision, such as \"42\", when there is an Idempotency-Key"));
-        var present = await group.GetAsync(key);
+        var present = await group.TryGetAsync(key);
         ThrowUnlessOk(present);
         Describe(response, present);
         Tag(response, present.Revision);

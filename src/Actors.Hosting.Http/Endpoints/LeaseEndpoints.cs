@@ -114,7 +114,7 @@ internal static class LeaseEndpoints
         // A released program would get the definition of a group with a state machine that it does not know.
         var (_, error) = request.Get<IGroupCatalog>() is GroupCatalog { MayHaveReleasedNodes: true }
             ? (default, $"not all nodes have run {VersionNames.Own} yet")
-            : await request.Get<IGroupCatalog>().CreateAsync(
+            : await request.Get<IGroupCatalog>().TryCreateAsync(
                 DefaultGroup, new Dictionary<string, string> { ["state-machine"] = LeaseMachine.Name });
         if (AwaitsCreation(request))
             throw new ProblemException(Problem.Of(Outcome.Unavailable, $"this node has not started group '{DefaultGroup}': {error}"));

@@ -19,6 +19,8 @@ internal enum WriteFate
 /// <param name="Detail">One line for a person: what is wrong and what would be right.</param>
 internal sealed record Problem(int Status, string Code, string Detail)
 {
+    public const string NotAppliedWord = "not-applied";
+
     private static readonly Counter<long> Count = new Meter("Actors").CreateCounter<long>("actors.http.problems", "{request}", "Requests that were refused or failed, by code");
 
     // The same list as in docs/reference/http-api.md.
@@ -29,7 +31,7 @@ internal sealed record Problem(int Status, string Code, string Detail)
         "not-replaced",
         "not-accepted", "not-purged", "not-a-member", "group-exists", "compacted", "condition-failed", "bad-backup", "too-large", "token-reused", "overloaded", "internal-error", "unavailable", "session-expired", "not-live", "not-ready",
         "no-answer", "not-implemented", "not-changed", "forbidden", "not-key-value", "record-not-found", "keyspace-exists", "run-not-found",
-        "projection-not-found", "disk-full", "not-typed", "may-be-undone", "region-not-found",
+        "projection-not-found", "disk-full", "not-typed", "may-be-undone", "region-not-found", "puts-failed",
     ];
 
     /// <summary>Whether the write was applied. Only in answers to writes of keys.</summary>
@@ -41,6 +43,9 @@ internal sealed record Problem(int Status, string Code, string Detail)
     /// <summary>The present value, when a compare-and-set expected another one.</summary>
     public ReadOnlyMemory<byte>? PresentValue { get; init; }
 
+    /// <summary>How each put of a request ended, when one of them has failed.</summary>
+    public IReadOnlyList<PutOutcome>? Outcomes { get; init; }
+
     /// <summary>How many seconds a client should wait before it tries again.</summary>
     public int? RetryAfter { get; init; }
 
@@ -48,7 +53,7 @@ internal sealed record Problem(int Status, string Code, string Detail)
     public string Type => "urn:actors:problem:" + Code;
 
     /// <summary>The member <c>write</c> of the document.</summary>
-    public string WriteWord => Write is WriteFate.Unknown ? "unknown" : "not-applied";
+    public string WriteWord => Write is WriteFate.Unknown ? "unknown" : NotAppliedWord;
 
     public static Problem BadParameter(string parameter, string rule) => new(400, "bad-parameter", $"{parameter} {rule}") { Parameter = parameter };
 
@@ -91,7 +96,8 @@ internal sealed record Problem(int Status, string Code, string Detail)
     public void Record() => Count.Add(1, new KeyValuePair<string, object?>("code", Code));
 
     /// <summary>
-    /// Writes this as a problem document (RFC 9457) with the additional members <c>write</c>, <c>parameter</c> and <c>presentValue</c>.
+    /// Writes this as a problem document (RFC 9457) with the additional members <c>write</c>, <c>parameter</c>, <c>presentValue</c> and
+    /// <c>outcomes</c>.
     /// </summary>
     public async Task WriteAsync(HttpContext context)
     {
@@ -113,6 +119,12 @@ internal sealed record Problem(int Status, string Code, string Detail)
             json.WriteBytes("presentValue", present.Span);
         if (RequestTarget.IsKeyWrite(context))
             json.WriteString("write", WriteWord);
+        if (Outcomes is not null)
+        {
+            json.WritePropertyName("outcomes");
+            JsonSerializer.Serialize(json, Outcomes, PutList.Json);
+        }
+
         json.WriteEndObject();
     }
 }

@@ -59,8 +59,16 @@ internal static class ProjectionEndpoints
             r => OrderAsync(r, ProjectionOrder.Pause)) { Answer = Json<ProjectionEntry>() },
         new("POST", One + "/resume", Right.Operate, "resumeProjection", "Lets a paused or stopped projection continue.",
             r => OrderAsync(r, ProjectionOrder.Resume)) { Answer = Json<ProjectionEntry>() },
-        new("POST", One + "/rebuild", Right.Operate, "rebuildProjection", "Empties a read model, and projects all events again.",
-            RebuildAsync) { Parameters = [new ApiParameter("without-messages", "boolean")], Answer = Json<ProjectionEntry>() },
+        new("POST", One + "/rebuild", Right.Operate, "rebuildProjection",
+            "Empties a read model, and projects all events again. One that can send or emit needs with-messages or without-messages.",
+            RebuildAsync)
+        {
+            Parameters = [new ApiParameter("with-messages", "boolean"), new ApiParameter("without-messages", "boolean")],
+            Answer = Json<ProjectionEntry>(),
+        },
+        new("POST", One + "/accept-gap", Right.Operate, "acceptProjectionGap",
+            "Lets a projection that has stopped for deleted events continue without them.", AcceptGapAsync)
+        { Answer = Json<ProjectionEntry>() },
         new("POST", One + "/skip", Right.Operate, "skipProjectionEvent", "Lets a projection pass over one event.", SkipAsync)
         { Parameters = [ApiParameter.Required("id"), ApiParameter.Required("number", "integer")], Answer = Json<ProjectionEntry>() },
         new("POST", One + "/drop-deleted", Right.Operate, "dropDeletedEvents", "Gives up the deleted events that a projection holds.",
@@ -126,8 +134,22 @@ internal static class ProjectionEndpoints
 
     private static Task RebuildAsync(ApiRequest request)
     {
-        var isWithout = new Query(request.Context, "without-messages").OneOf("without-messages", "false", "true") is "true";
-        return OrderAsync(request, (admin, name) => isWithout ? admin.RebuildWithoutMessagesAsync(name) : admin.RebuildAsync(name));
+        var query = new Query(request.Context, "with-messages", "without-messages");
+        var isWith = query.OneOf("with-messages", "false", "true") is "true";
+        var isWithout = query.OneOf("without-messages", "false", "true") is "true";
+        return (isWith, isWithout) switch
+        {
+            (true, true) => throw new ProblemException(Problem.BadParameter("with-messages", "excludes without-messages: choose one")),
+            (true, _) => OrderAsync(request, (admin, name) => admin.RebuildWithMessagesAsync(name)),
+            (_, true) => OrderAsync(request, (admin, name) => admin.RebuildWithoutMessagesAsync(name)),
+            _ => OrderAsync(request, (admin, name) => admin.RebuildAsync(name)),
+        };
+    }
+
+    private static Task AcceptGapAsync(ApiRequest request)
+    {
+        _ = new Query(request.Context);
+        return OrderAsync(request, (admin, name) => admin.AcceptGapAsync(name));
     }
 
     private static Task SkipAsync(ApiRequest request)
@@ -198,7 +220,9 @@ internal static class ProjectionEndpoints
     /// <summary>Null in a cluster without projections. Its application may have a group of that name.</summary>
     private static ProjectionAdmin? AdminOf(ApiRequest request) =>
         IHostedNode.Of(request.Get<ActorSystem>()).Node.DescriptorOf(ProjectionControl.Group)?.MachineType == typeof(ProjectionControl)
-            ? new ProjectionAdmin(request.Replication.Group(ProjectionControl.Group), TimeProvider.System, RosterOf(request))
+            ? new ProjectionAdmin(
+                request.Replication.Group(ProjectionControl.Group), TimeProvider.System, RosterOf(request),
+                name => IDeclaresProjection.Find(request.Get<ActorSystem>(), name))
             : null;
 
     private static ProjectionEntry EntryOf(ProjectionStatus status) => new(status.Name, status.Source, [.. status.Slices.Select(EntryOf)]);

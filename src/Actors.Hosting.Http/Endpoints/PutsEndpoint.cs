@@ -12,6 +12,9 @@ internal static class PutsEndpoint
     /// <summary>What follows the path of the group or keyspace.</summary>
     public const string Path = "/puts";
 
+    /// <summary>The code of the problem that has the outcomes when a put has failed.</summary>
+    public const string FailedCode = "puts-failed";
+
     public const int MaxPuts = 1000;
     public const int MaxBodyBytes = 1 << 20;
 
@@ -26,7 +29,24 @@ internal static class PutsEndpoint
         var puts = Parse((await RequestBody.ReadAsync(context.Request, MaxBodyBytes, "body")).Span);
         context.Features.Get<BodyAdmission.Ticket>()?.Adjust(puts.Count * BodyAdmission.Overhead);
         var outcomes = await Task.WhenAll(puts.Select(put => PutAsync(group, put)));
+        if (ProblemOf(outcomes) is { } problem)
+            throw new ProblemException(problem);
         await context.Response.WriteAsJsonAsync(new PutOutcomes(outcomes), PutList.Json, context.RequestAborted);
+    }
+
+    // With 429 or 503, clients would take all puts for not applied, and repeat them.
+    private static Problem? ProblemOf(PutOutcome[] outcomes)
+    {
+        var failed = Array.FindAll(outcomes, outcome => outcome.Status != StatusCodes.Status204NoContent);
+        if (failed.Length == 0)
+            return null;
+        var detail = $"{failed.Length} of {outcomes.Length} puts failed, as 'outcomes' shows; the first: {failed[0].Detail}";
+        var isNoneApplied = Array.TrueForAll(outcomes, outcome => outcome.Write == Problem.NotAppliedWord);
+        return new Problem(409, FailedCode, detail)
+        {
+            Write = isNoneApplied ? WriteFate.NotApplied : WriteFate.Unknown,
+            Outcomes = outcomes,
+        };
     }
 
     /// <summary>Checks the form of all puts, so that a malformed request applies none.</summary>
@@ -54,7 +74,7 @@ internal static class PutsEndpoint
         var token = put.IdempotencyKey is null ? null : Encoding.UTF8.GetBytes(put.IdempotencyKey);
         if ((KeysEndpoints.KeyProblem(key) ?? KeysEndpoints.TokenProblem(token, "idempotencyKey")) is { } refusal)
             return Failed(refusal);
-        var result = await group.PutAsync(key, put.ValueBase64 ?? Encoding.UTF8.GetBytes(put.Value!), token: token);
+        var result = await group.TryPutAsync(key, put.ValueBase64 ?? Encoding.UTF8.GetBytes(put.Value!), token: token);
         return result.Outcome is Outcome.Ok
             ? new PutOutcome { Status = StatusCodes.Status204NoContent, Revision = result.Revision }
             : Failed(Problem.Of(result.Outcome, result.Error, result.RetryAfter));

@@ -38,7 +38,7 @@ internal static class ScanEndpoint
         var isIndexEnough = keyspace is null || IsInOneShard(keyspace, prefix);
         var position = hasPosition && !isIndexEnough ? await PositionAsync(keyspace!, prefix, context.RequestAborted) : null;
 
-        var page = await group.ScanAsync(prefix, after, limit, keysOnly: values == "false", mode);
+        var page = await group.TryScanAsync(prefix, after, limit, keysOnly: values == "false", mode);
         KeysEndpoints.Describe(context.Response, page, mode);
         KeysEndpoints.ThrowUnlessOk(page);
         if (hasPosition && isIndexEnough)

@@ -20,7 +20,7 @@ internal static class TransactionEndpoint
         var transaction = Read(RequestBody.Parse<TransactionDocument>(body.Span, Malformed) ?? throw Malformed("it is null"));
         if (KeyValueLimits.Refusal(transaction.Steps) is { Outcome: Replication.Outcome.Failed } wrong)
             throw new ProblemException(Problem.BadParameter("body", $"is wrong: {wrong.Error}"));
-        var result = await group.CommitAsync(transaction, token);
+        var result = await group.TryCommitAsync(transaction, token);
         KeysEndpoints.Describe(context.Response, result);
         KeysEndpoints.ThrowUnlessOk(result);
         if (result.FailedCondition is { } number)

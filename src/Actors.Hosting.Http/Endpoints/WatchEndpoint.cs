@@ -39,7 +39,7 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
         IAsyncEnumerable<KeyValueChange> Changes(CancellationToken end) => group.WatchWithPositionsAsync(prefix, start.ResumeAfter, end)
             .SkipWhile((change, i) => i < start.Seen && change.Revision == start.Index);
 
-        async Task<Outcome> ProbeAsync() => (await group.ScanAsync(prefix, limit: 1, keysOnly: true)).Outcome;
+        async Task<Outcome> ProbeAsync() => (await group.TryScanAsync(prefix, limit: 1, keysOnly: true)).Outcome;
     }
 
     public async Task GetAsync(HttpContext context, IKeyspace keyspace)
@@ -153,7 +153,7 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
 
     private static async Task<long> PresentIndexAsync(KeyValueClient group, byte[] prefix)
     {
-        var present = await group.ScanAsync(prefix, limit: 1, keysOnly: true, mode: ReadMode.Stale);
+        var present = await group.TryScanAsync(prefix, limit: 1, keysOnly: true, mode: ReadMode.Stale);
         KeysEndpoints.ThrowUnlessOk(present);
         return present.Index;
     }

@@ -8,6 +8,8 @@ namespace Actors.Hosting.Http;
 /// <summary>All routes of a node: those of this package, and those of its features.</summary>
 internal sealed class RouteTable(IEnumerable<IApiFeature> features)
 {
+    public const string MetricsPath = "/metrics";
+
     private const string Group = "/v1/groups/{group}";
     private const string Keyspace = "/v1/keyspaces/{keyspace}";
     private const string Shard = Keyspace + "/shards/{shard}";
@@ -51,7 +53,8 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             { Parameters = [Required("op"), Number("by"), token, Number("ttl-ms")], Body = AnyJson, Answers = [(200, Text), (204, null)] },
             new("POST", path + PutsEndpoint.Path, Right.Write, "putKeys" + suffix,
                 "Writes many values, each with its own outcome. An outcome has the status of a single PUT, and retryAfter is in "
-                + "seconds. A malformed or too large body applies no put.",
+                + "seconds. If a put has failed, the answer is 409, and its problem has the outcomes. "
+                + "A malformed or too large body applies no put.",
                 r => PutsEndpoint.PostAsync(r.Context, r.Keys)) { Body = Json<PutList>(), Answer = Json<PutOutcomes>() },
             new("POST", path + TransactionEndpoint.Path, Right.Write, "commit" + suffix,
                 "Changes keys together if all conditions hold. A condition has one of revision (0 for a missing key), exists and value. "
@@ -224,7 +227,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             r => Health.ServingAsync(r.Context, r.Get<Akka.Actor.ActorSystem>())) { Answer = Text, IsHealthCheck = true },
         new("GET", "/healthz/can-stop", Right.None, "canStop", "Succeeds while no group would stop without the node.",
             r => Health.CanStopAsync(r.Context, r.Get<Akka.Actor.ActorSystem>())) { Answer = Text, IsHealthCheck = true },
-        new("GET", "/metrics", Right.Read, "getMetrics", "Reports the metrics for Prometheus.",
+        new("GET", MetricsPath, Right.Read, "getMetrics", "Reports the metrics for Prometheus.",
             r => r.Get<PrometheusMetrics>().GetAsync(r.Context)) { Answer = Text, TakesAnyMethod = true },
         new("GET", OpenApiDocument.Path, Right.Any, "getOpenApi", "Sends this document.", OpenApiDocument.GetAsync) { Answer = AnyJson },
         new("GET", "/", Right.None, "getPage", "Sends the page that shows the cluster.",

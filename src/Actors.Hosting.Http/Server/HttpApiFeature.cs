@@ -18,6 +18,9 @@ internal sealed class HttpApiFeature(int? port, string? host, ReplicationApiOpti
 
     private WebApplication? _app;
 
+    /// <summary>True when the application has not asked for the API itself.</summary>
+    public bool IsImplicit { get; init; }
+
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Monitoring, Build), new(NodeStage.Serving, StartAsync)];
 
     /// <summary>Checks the settings and begins to record, before the replicas start.</summary>
@@ -33,6 +36,7 @@ internal sealed class HttpApiFeature(int? port, string? host, ReplicationApiOpti
         var application = DependencyResolver.For(system).Resolver;
         options.TokensFile ??= application.GetService<IOptions<ReplicationApiOptions>>()?.Value.TokensFile;     // no open door beside it
         var node = NodeInfo.Of(settings, NodeInfo.UrlOf(system, settings.Tls is null ? "http" : "https", address), options);
+        node = node with { IsOnlyForMonitoring = IsImplicit && IsUnprotectedProduction(plan, application.GetService<IHostEnvironment>()) };
         var isSecured = settings.Tls is not null && (node.Token.Length > 0 || File.Exists(node.Access.TokensIn(node.TlsFolder)));
         Listening.RequireAllowed("the host of WithReplicationApi", address.Host, address.Host, isSecured || settings.Insecure);
         if (!address.CanListen(out var error))
@@ -62,6 +66,13 @@ internal sealed class HttpApiFeature(int? port, string? host, ReplicationApiOpti
             app.Logger.LogWarning("insecure = on: the HTTP API at {Address} lacks TLS or a token", address);
     }
 
+    // Each local process could read the journal, and so could a route that fetches a user's URL.
+    private static bool IsUnprotectedProduction(NodePlan plan, IHostEnvironment? host)
+    {
+        var isForDevelopers = plan.Kind is NodeKind.Development || host?.IsDevelopment() is true || Supervisor.RunsThisProcess;
+        return !isForDevelopers && !plan.Settings!.Insecure;
+    }
+
     private async Task StartAsync(ActorSystem system)
     {
         var replication = ReplicationExtension.Of(system);      // refuses a node without a disk
@@ -70,7 +81,10 @@ internal sealed class HttpApiFeature(int? port, string? host, ReplicationApiOpti
         _app.Services.GetRequiredService<RecordingExchange>().Start();
         await _app.StartAsync().ConfigureAwait(false);
         replication.HttpUrl = _app.Services.GetRequiredService<NodeInfo>().Http;
-        _app.Logger.LogInformation("The dashboard and the HTTP API are at {Url}", replication.HttpUrl);
+        if (_app.Services.GetRequiredService<NodeInfo>().IsOnlyForMonitoring && !_app.Services.GetRequiredService<TokenStore>().IsRequired)
+            _app.Logger.LogInformation("At {Url}, {Rule}", replication.HttpUrl, ApiGuard.OnlyForMonitoring);
+        else
+            _app.Logger.LogInformation("The dashboard and the HTTP API are at {Url}", replication.HttpUrl);
     }
 
     private static async Task StopAsync(WebApplication app)

@@ -5,17 +5,24 @@ using Actors.Replication.Operations;
 // This file is not beside the protocols, because they must not know the outcomes of replication.
 namespace Actors.Broadcast;
 
-/// <summary>The calls of broadcast groups with a cancellation token or a name as a string, and the check of their results.</summary>
+/// <summary>The calls of broadcast groups that throw on a failure, or take a cancellation token or a name as a string.</summary>
 /// <remarks>A cancellation ends the waiting. A message that was already sent may still be delivered.</remarks>
 public static class BroadcastExtensions
 {
     /// <inheritdoc cref="IBroadcast.Group"/>
     public static IBroadcastGroup Group(this IBroadcast broadcast, string name) => broadcast.Group(new GroupId(name));
 
-    /// <inheritdoc cref="IBroadcastGroup.BroadcastAsync"/>
-    public static Task<(BroadcastResult Result, MessageId Id)> BroadcastAsync(
+    /// <summary>Sends a message to all members, including this one. Returns its id when this member has delivered it.</summary>
+    /// <inheritdoc cref="IBroadcastGroup.TryBroadcastAsync"/>
+    /// <exception cref="OperationFailedException">The message was refused, or it is not known whether it will be delivered.</exception>
+    public static async Task<MessageId> BroadcastAsync(
+        this IBroadcastGroup group, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
+        (await group.TryBroadcastAsync(payload, cancellation).ConfigureAwait(false)).EnsureSuccess();
+
+    /// <inheritdoc cref="IBroadcastGroup.TryBroadcastAsync"/>
+    public static Task<(BroadcastResult Result, MessageId Id)> TryBroadcastAsync(
         this IBroadcastGroup group, ReadOnlyMemory<byte> payload, CancellationToken cancellation) =>
-        Cancellable.RunAsync(() => group.BroadcastAsync(payload), cancellation);
+        Cancellable.RunAsync(() => group.TryBroadcastAsync(payload), cancellation);
 
     /// <inheritdoc cref="IBroadcastGroup.MembersAsync"/>
     public static Task<BroadcastView> MembersAsync(this IBroadcastGroup group, CancellationToken cancellation) =>

@@ -13,7 +13,7 @@ namespace Actors.Hosting;
 /// <example>
 /// <code>
 /// await using var cluster = await ReplicationClient.ConnectAsync("n1:4051,n2:4051");
-/// (await cluster.KeyValue("default").PutAsync("greeting", "hello")).EnsureSuccess();
+/// await cluster.KeyValue("default").PutAsync("greeting", "hello");
 /// </code>
 /// </example>
 public static class ReplicationClient

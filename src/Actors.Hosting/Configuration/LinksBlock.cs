@@ -44,7 +44,7 @@ internal static partial class LinksBlock
         var settings = code with
         {
             Guarantee = block.Word("guarantee", Guarantees, code.Guarantee),
-            Level = block.Word("level", Levels, code.Level),
+            Level = block.Has("level") ? block.Word("level", Levels) : code.Level,
             Overflow = block.Word("overflow", Overflows, code.Overflow),
             WindowMessages = block.Count("window-messages", code.WindowMessages),
             WindowBytes = block.Bytes("window-bytes", code.WindowBytes),
@@ -77,11 +77,16 @@ internal static partial class LinksBlock
         }
     }
 
-    private static DeliverySettings Validated(DeliverySettings settings, string name)
+    /// <inheritdoc cref="DeliverySettings.ValidatedForSender"/>
+    public static DeliverySettings ValidatedForSender(DeliverySettings settings, string name) => Checked(settings.ValidatedForSender, name);
+
+    private static DeliverySettings Validated(DeliverySettings settings, string name) => Checked(settings.Validated, name);
+
+    private static DeliverySettings Checked(Func<DeliverySettings> validate, string name)
     {
         try
         {
-            return settings.Validated();
+            return validate();
         }
         catch (ArgumentException e)
         {

@@ -44,10 +44,10 @@ internal sealed class GroupCatalog : IGroupCatalog, IExtension
 
     public CatalogGroup? Find(string name) => Name.IsValid(name) ? Describe(new GroupId(name)) : null;
 
-    public Task<(GroupCreation Result, string Error)> CreateAsync(string name, IReadOnlyDictionary<string, string> settings) =>
+    public Task<(GroupCreation Result, string Error)> TryCreateAsync(string name, IReadOnlyDictionary<string, string> settings) =>
         CreateAsync(new Definition(name, IsKeyspace: false, settings.ToDictionary()));
 
-    public Task<(GroupCreation Result, string Error)> CreateKeyspaceAsync(string name, IReadOnlyDictionary<string, string> settings) =>
+    public Task<(GroupCreation Result, string Error)> TryCreateKeyspaceAsync(string name, IReadOnlyDictionary<string, string> settings) =>
         CreateAsync(new Definition(name, IsKeyspace: true, settings.ToDictionary()));
 
     public Task<DeletionPlan> PlanDeletionAsync(string name, bool isKeyspace, CancellationToken cancellation = default)

@@ -76,10 +76,10 @@ public interface IGroupCatalog
     /// <param name="name">1 to 64 of a-z, 0-9, '-', '_', '.', beginning with a letter or digit, and not with <c>actors.</c></param>
     /// <param name="settings">The settings of <c>actors.groups.NAME</c> in HOCON. Items of a list are separated by commas.</param>
     /// <returns>The result. If it is not <see cref="GroupCreation.Created"/>, also one line that says why.</returns>
-    Task<(GroupCreation Result, string Error)> CreateAsync(string name, IReadOnlyDictionary<string, string> settings);
+    Task<(GroupCreation Result, string Error)> TryCreateAsync(string name, IReadOnlyDictionary<string, string> settings);
 
-    /// <summary>As <see cref="CreateAsync"/>, for <c>actors.keyspaces.NAME</c>. The name has at most 53 characters.</summary>
-    Task<(GroupCreation Result, string Error)> CreateKeyspaceAsync(string name, IReadOnlyDictionary<string, string> settings) =>
+    /// <summary>As <see cref="TryCreateAsync"/>, for <c>actors.keyspaces.NAME</c>. The name has at most 53 characters.</summary>
+    Task<(GroupCreation Result, string Error)> TryCreateKeyspaceAsync(string name, IReadOnlyDictionary<string, string> settings) =>
         throw new NotSupportedException($"{GetType().Name} cannot create a keyspace");
 
     /// <summary>Says what a deletion would do, and changes nothing. The plan is forced when a group has no quorum.</summary>

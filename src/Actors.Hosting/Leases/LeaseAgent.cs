@@ -25,7 +25,7 @@ internal sealed class LeaseAgent(TimeProvider time)
 
     /// <summary>The lease; null when it is free.</summary>
     public async Task<SeenLease?> ReadAsync(IReplicatedGroup group, string name) =>
-        See(group, name, await group.QueryAsync(LeaseMachine.Query(name), ReadMode.Barrier).ConfigureAwait(false));
+        See(group, name, await group.TryQueryAsync(LeaseMachine.Query(name), ReadMode.Barrier).ConfigureAwait(false));
 
     /// <summary>Returns the lease of <paramref name="holder"/>, or that of another holder that may still have time left.</summary>
     public async Task<SeenLease> AcquireAsync(IReplicatedGroup group, string name, string owner, UInt128 holder, TimeSpan length)
@@ -61,7 +61,7 @@ internal sealed class LeaseAgent(TimeProvider time)
         SubmitAsync(group, LeaseCommand.Release, name, new LeaseRecord("", Holder: 0, token, Renewal: 0));
 
     private async Task<SeenLease?> SubmitAsync(IReplicatedGroup group, LeaseCommand command, string name, LeaseRecord record) =>
-        See(group, name, await group.SubmitAsync(LeaseMachine.Command(command, name, record)).ConfigureAwait(false));
+        See(group, name, await group.TrySubmitAsync(LeaseMachine.Command(command, name, record)).ConfigureAwait(false));
 
     // To forget a record only makes a challenger wait longer.
     private SeenLease? See(IReplicatedGroup group, string name, GroupReply reply)

@@ -77,7 +77,7 @@ public static class ReliableLinksHosting
         var senders = options.Senders.ConvertAll(sender =>
         {
             var (settings, to) = LinksBlock.Read(config, sender.Name, sender.Settings);
-            return sender with { Settings = settings, To = Target(sender, to) };
+            return sender with { To = Target(sender, to), Settings = LinksBlock.ValidatedForSender(settings, sender.Name) };
         });
         return builder
             .WithHostedDefaults()

@@ -173,7 +173,7 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
             {
                 throw new RefusedValueException([new Finding(Severity.Loss, typeof(T), e.Message)]);
             }
-            catch (Exception e) when (e is not (RefusedValueException or OutOfMemoryException))
+            catch (Exception e) when (e is not (RefusedValueException or EncodingLimitException or OutOfMemoryException))
             {
                 throw new RefusedValueException([FailingPart.OfWrite(value, writing.Shapes.Of(typeof(T)), e)]);
             }

@@ -31,6 +31,7 @@ internal class DiskNodeFeature(NodeSettings settings) : NodeFeature
         new("replication", (system, _) => ReplicationHealth.Ready(system), Probe: "ready"),
         new("replication-live", (system, _) => ReplicationHealth.Live(system), Probe: "live"),
         new("placement", ReplicationHealth.Placement),
+        .. ClusterIdCheck.For(settings),
         FeatureCheck.OfAkka,
     ];
 

@@ -19,6 +19,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
 {
     private readonly TaskCompletionSource<string> _refusal = new();
     private readonly ConcurrentQueue<GroupSettings> _featureGroups = [];
+    private readonly Func<GroupSettings, GroupSettings> _markReadModel;
 
     private ReplicationExtension(ExtendedActorSystem system)
     {
@@ -36,7 +37,9 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
 
         Calls = new RunningCalls(Path.GetFullPath(Path.Combine(Settings.DataDirectory, RunningCalls.FileName)));
         system.RegisterOnTermination(Calls.Dispose);
-        Node = new DiskNode(PartsOf(system, store, incarnation, NodePlatform.Of(system).Clock), Settings.Groups);
+        _markReadModel = group => IDeclaresProjection.MarkReadModel(system, group);
+        var parts = PartsOf(system, store, incarnation, NodePlatform.Of(system).Clock);
+        Node = new DiskNode(parts, [.. Settings.Groups.Select(_markReadModel)]);
         Projections = Node.Root is { } root ? new ProjectionRoster(root.Local, root.Table, root.RetiredDeletions, Node.Replication) : null;
         Probes = Node.NewProbes();
     }
@@ -113,7 +116,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
     {
         if (Settings.Groups.Any(group => group.Id == id))
             throw new ConfigurationException($"actors.groups.{id}: the name is taken by a group of the application itself: choose another name for yours");
-        var added = Settings.LaterGroup(id, make, with);
+        var added = _markReadModel(Settings.LaterGroup(id, make, with));
         _featureGroups.Enqueue(added);
         return Node.AddDeclaredGroup(added);
     }

@@ -9,7 +9,7 @@ using Actors.Wire;
 
 namespace Actors.Hosting.Projections;
 
-/// <summary>Shows, pauses, resumes, rebuilds and deletes the projections of a cluster, and lets them skip events.</summary>
+/// <summary>Shows, pauses, resumes, rebuilds and deletes the projections of a cluster, and lets them skip events and gaps.</summary>
 /// <remarks>
 /// An order is stored at once. Its call then waits up to 5 s until the nodes follow it, and returns the status.
 /// Each call throws an <see cref="OperationFailedException"/> when the group <c>projections</c> does not answer.
@@ -23,9 +23,14 @@ public sealed class ProjectionAdmin
     private readonly TypedGroup<ControlRequest, ControlReply> _control;
     private readonly TimeProvider _time;
     private readonly ProjectionRoster? _roster;
+    private readonly Func<string, IDeclaresProjection?>? _findDeclared;
 
-    internal ProjectionAdmin(IReplicatedGroup control, TimeProvider time, ProjectionRoster? roster = null)
+    /// <param name="findDeclared">Gives null for a projection that this node's program lacks.</param>
+    internal ProjectionAdmin(
+        IReplicatedGroup control, TimeProvider time, ProjectionRoster? roster = null,
+        Func<string, IDeclaresProjection?>? findDeclared = null)
     {
+        _findDeclared = findDeclared;
         _control = new(control);
         _time = time;
         _roster = roster;
@@ -78,9 +83,29 @@ public sealed class ProjectionAdmin
     public Task<ProjectionStatus> ResumeAsync(string name, CancellationToken cancellation = default) =>
         OrderAsync(name, ProjectionOrder.Resume, cancellation);
 
-    /// <summary>Empties the read model, and projects the events that the journal still has.</summary>
+    /// <summary>Empties the read model, and projects the events again.</summary>
+    /// <remarks>
+    /// It is refused for a projection that can send or emit, and for one that this node's program lacks. Call
+    /// <see cref="RebuildWithMessagesAsync"/> or <see cref="RebuildWithoutMessagesAsync"/> then.
+    /// </remarks>
     /// <inheritdoc cref="StatusAsync"/>
-    public Task<ProjectionStatus> RebuildAsync(string name, CancellationToken cancellation = default) =>
+    public async Task<ProjectionStatus> RebuildAsync(string name, CancellationToken cancellation = default)
+    {
+        var declared = _findDeclared?.Invoke(name);
+        if (declared is { CanSend: false })
+            return await RebuildWithMessagesAsync(name, cancellation).ConfigureAwait(false);
+
+        var record = await ReadAsync(name, cancellation).ConfigureAwait(false);
+        var risk = declared is null ? "is not in this node's program, and may send" : "would send";
+        var choices = record.IsStateMachine
+            ? "choose --with-messages or --without-messages (RebuildWithMessagesAsync or RebuildWithoutMessagesAsync)"
+            : "confirm that with --with-messages (RebuildWithMessagesAsync)";
+        throw GroupOperator.Refused($"projection '{name}' {risk} its old messages and effects again: {choices}");
+    }
+
+    /// <summary>Rebuilds a projection. Each event sends its messages and emits its effects again.</summary>
+    /// <inheritdoc cref="StatusAsync"/>
+    public Task<ProjectionStatus> RebuildWithMessagesAsync(string name, CancellationToken cancellation = default) =>
         OrderAsync(name, ProjectionOrder.Rebuild, cancellation);
 
     /// <summary>Rebuilds a state machine. Events that it has got before send no messages and emit no effects this time.</summary>
@@ -97,6 +122,19 @@ public sealed class ProjectionAdmin
         if (Encoding.UTF8.GetByteCount(persistenceId) > JournalLimits.MaxIdBytes)
             throw new ArgumentException($"a persistence id has at most {JournalLimits.MaxIdBytes} bytes", nameof(persistenceId));
         return OrderAsync(new ControlRequest.Skip(name, new EventId(persistenceId, sequenceNr)), cancellation);
+    }
+
+    /// <summary>Lets a projection that has stopped for deleted events continue without them. A later gap stops it again.</summary>
+    /// <inheritdoc cref="StatusAsync"/>
+    public async Task<ProjectionStatus> AcceptGapAsync(string name, CancellationToken cancellation = default)
+    {
+        var record = await ReadAsync(name, cancellation).ConfigureAwait(false);
+        var gaps = record.Slices.Select(slice => GapStop.AcceptanceOf(slice.StoppedBy)).OfType<EventId>().Distinct().ToList();
+        if (gaps.Count == 0)
+            throw GroupOperator.Refused($"projection '{name}' has not stopped for deleted events, so there is no gap to accept");
+        foreach (var gap in gaps.SkipLast(1))
+            await _control.SubmitAsync(new ControlRequest.Skip(name, gap), cancellation).ConfigureAwait(false);
+        return await OrderAsync(new ControlRequest.Skip(name, gaps[^1]), cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Deletes a projection that no program has any more: its offsets, and the retired group with its name.</summary>
@@ -144,7 +182,7 @@ public sealed class ProjectionAdmin
             _ when slice.Report is { Error.Length: > 0 } failed => (ProjectionState.Retrying, failed.Error),
             var task => (slice.IsOpen || record.IsClearing ? task : ProjectionState.Waiting, slice.LastSkipped),
         };
-        if (slice.HasMissedEvents)
+        if (slice.HasMissedEvents && GapStop.AcceptanceOf(slice.StoppedBy) is null)
             error = error.Length == 0 ? MissedEvents : $"{error}; {MissedEvents}";
         var lag = LagOf(slice);
         return new SliceStatus(state, slice.Node, slice.Report?.Offset ?? "", lag ?? TimeSpan.Zero, slice.Skipped, error)

@@ -1,7 +1,7 @@
 namespace Actors.Hosting.Projections;
 
 /// <summary>What a slice must know about single events. It may be long, so beats do not store it. The names are stored.</summary>
-/// <param name="Skips">The events that an operator has skipped since the last rebuild.</param>
+/// <param name="Skips">The events that an operator has skipped since the last rebuild. See also <see cref="GapStop"/>.</param>
 /// <param name="Projected">How far a state machine had come before its rebuilds.</param>
 internal sealed record ProjectionHistory(EventId[] Skips, ProjectedRange[] Projected)
 {

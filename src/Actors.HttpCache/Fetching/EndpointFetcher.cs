@@ -1,4 +1,5 @@
 using Actors.HttpCache.Values;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
@@ -12,7 +13,8 @@ internal sealed class EndpointFetcher(CacheKey key, RequestDelegate endpoints, I
     public CacheKey Key => key;
     public long TrustedFrom => long.MinValue;
     public int Tier => 0;
-    public bool PassesUser => true;
+
+    public bool KnowsUser(HttpContext client) => IsSignedIn(client);
 
     public Task PassAsync(HttpContext client)
     {
@@ -40,6 +42,9 @@ internal sealed class EndpointFetcher(CacheKey key, RequestDelegate endpoints, I
             context.Response.OnStarting(() =>
             {
                 response.IsOwnError = features.Get<IForwarderErrorFeature>() is not null;
+                var metadata = context.GetEndpoint()?.Metadata ?? EndpointMetadataCollection.Empty;
+                response.IsForKnownUser = IsSignedIn(context) || NeedsAuthorization(metadata);
+                response.AllowsSharing = metadata.GetMetadata<AllowSharedCacheAttribute>() is not null;
                 return Task.CompletedTask;
             });
             context.SetEndpoint(endpoint);
@@ -50,6 +55,12 @@ internal sealed class EndpointFetcher(CacheKey key, RequestDelegate endpoints, I
             await context.Response.CompleteAsync();
         };
     }
+
+    private static bool IsSignedIn(HttpContext context) => context.User.Identities.Any(identity => identity.IsAuthenticated);
+
+    private static bool NeedsAuthorization(EndpointMetadataCollection metadata) =>
+        metadata.Any(each => each is IAuthorizeData or AuthorizationPolicy or IAuthorizationRequirementData)
+        && metadata.GetMetadata<IAllowAnonymous>() is null;
 
     private static FeatureCollection Copy(HttpContext client, HeaderDictionary headers)
     {

@@ -36,12 +36,21 @@ internal sealed class FetchRequest
     /// <summary>As the origin sees them.</summary>
     public HeaderDictionary RequestHeaders { get; }
 
-    /// <summary>The origin knows the user, perhaps without a header: by a certificate, or by a login of the connection.</summary>
-    public required bool IsSignedIn { get; init; }
+    /// <summary>See <see cref="FetchResponse.IsForKnownUser"/>. The login may come after the cache, so only the response tells.</summary>
+    public bool IsSignedIn { get; private set; }
+
+    /// <summary>No header of the response lets it be shared.</summary>
+    public bool ForbidsSharing { get; private set; }
 
     public required HarmlessHeaders Harmless { get; init; }
 
     public bool IsPersonal => IsSignedIn || !Harmless.AreAllOf(RequestHeaders);
+
+    public void NoteUserOf(FetchResponse response)
+    {
+        IsSignedIn = response.IsForKnownUser;
+        ForbidsSharing = response.IsForKnownUser && !response.AllowsSharing;
+    }
 
     /// <summary>Something that is not in the key of the response may have told the origin who asks.</summary>
     public bool IsPersonalOutsideKey(IHeaderDictionary response) =>

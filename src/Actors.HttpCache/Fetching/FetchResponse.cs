@@ -22,6 +22,12 @@ internal sealed class FetchResponse(Body body, CancellationTokenSource abort, Fu
     /// <summary>The origin has given no proper answer, and this response says so.</summary>
     public bool IsOwnError { get; set; }
 
+    /// <summary>An endpoint has answered a user whom it knows, perhaps without a header: by a certificate or by the connection.</summary>
+    public bool IsForKnownUser { get; set; }
+
+    /// <summary>The endpoint has <see cref="AllowSharedCacheAttribute"/>.</summary>
+    public bool AllowsSharing { get; set; }
+
     /// <summary>Another cache nearby keeps the response. The clients that wait get it, and it is not stored.</summary>
     public bool IsKeptElsewhere { get; set; }
 

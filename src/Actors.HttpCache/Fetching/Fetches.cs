@@ -42,6 +42,10 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
             return _personal.TryGetValue(key, out var until) && options.Clock.Now < until && !options.Harmless.AreAllOf(request);
     }
 
+    /// <summary>The copy is a page for strangers, and the origin may know this client. The copy stays for the others.</summary>
+    public bool IsOnlyForOthers(StoredResponse copy, HttpContext client, IFetcher origin) => copy.Freshness.IsPageForStrangers
+        && (origin.KnowsUser(client) || !options.Harmless.AreAllOutsideKey(client.Request.Headers, copy.Headers));
+
     /// <summary>The origin has lately had none of the request's codings, so that a cache has compressed its response.</summary>
     public bool IsCompressedByCache(CacheKey key, IHeaderDictionary request)
     {
@@ -165,7 +169,6 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
             Compresses = compresses,
             Harmless = options.Harmless,
             CompressesPassing = origin.CompressesPassing && client.Request.Headers.Range.Count == 0,
-            IsSignedIn = origin.PassesUser && client.User.Identities.Any(identity => identity.IsAuthenticated),
         };
         var response = new FetchResponse(fetch.Body, fetch.Abort, begun => OnHeaders(fetch, request, begun, origin));
         var send = origin.Prepare(client, request.RequestHeaders, response);
@@ -173,6 +176,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
 
         // The files of two users can have the same tag, because many servers make it from the size and the time.
         bool MayBeConfirmed(StoredResponse variant) => variant.Vary.IsOfSameUser(client.Request.Headers)
+            && !IsOnlyForOthers(variant, client, origin)
             && variant.Headers["ETag"].Count > 0 && !variant.Body.IsGone && IsStillStored(fetch.Key, variant);
 
         async Task RunAsync()
@@ -226,6 +230,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
     private string? OnHeaders(Fetch fetch, FetchRequest request, FetchResponse response, IFetcher origin)
     {
         var (part, status) = (request.Part, response.StatusCode);
+        request.NoteUserOf(response);
         var now = options.TimeProvider.GetUtcNow();     // to compare with the origin's dates
         var headers = EndToEnd.Copy(response.Headers);
         if (HttpDate.Parse(headers["Date"]) is null)
@@ -309,7 +314,8 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
     private bool NotePersonal(Fetch fetch, FetchRequest request, IHeaderDictionary response, bool isStorable, Freshness freshness)
     {
         // A private page with Vary: Cookie says nothing about the other variants either.
-        fetch.IsPersonal = isStorable ? !freshness.IsForAnybody && request.IsPersonalOutsideKey(response) : request.IsPersonal;
+        var isForAnybody = freshness.IsForAnybody && !request.ForbidsSharing;
+        fetch.IsPersonal = isStorable ? !isForAnybody && request.IsPersonalOutsideKey(response) : request.IsPersonal;
         if (fetch.IsPersonal)
             Remember(_personal, fetch.Key);
         return fetch.IsPersonal;

@@ -15,8 +15,8 @@ internal interface IFetcher
     /// <summary>How near to the origin the request is. It joins no fetch of a lower tier, which may be waiting for its sender.</summary>
     int Tier { get; }
 
-    /// <summary>The origin gets the client's <see cref="HttpContext.User"/>.</summary>
-    bool PassesUser => false;
+    /// <summary>The client is signed in, and the origin gets its <see cref="HttpContext.User"/>.</summary>
+    bool KnowsUser(HttpContext client) => false;
 
     /// <summary>Compression also covers responses that are not stored. An application has its own middleware for these.</summary>
     bool CompressesPassing => false;

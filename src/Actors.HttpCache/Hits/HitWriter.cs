@@ -47,6 +47,8 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
         var lines = packed.Lines(options.HidesInternalHeaders);
         if (options.HidesInternalHeaders && InternalHeaders.MayShowKey(lines))
             return false;
+        if (freshness.IsPageForStrangers && !options.Harmless.AreAllOf(request.Headers()))
+            return false;
         if (route?.Admits(request, client) == false)
             return false;
         output.Write(StatusLines[stored.Status] ??= StatusLineOf(stored.Status));

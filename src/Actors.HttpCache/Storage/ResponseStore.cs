@@ -60,7 +60,8 @@ internal sealed class ResponseStore : IDisposable
         if (response.Freshness.Arrived > _options.TimeProvider.GetUtcNow().AddSeconds(1))
             return null;        // the wall clock was set back, so the age is unknown
         response = response with { Freshness = _options.Adjust(key, response.Status, response.Freshness) };
-        if (response.IsLegacy && Storability.MayBePersonalIfLegacy(response.Status, response.Freshness))
+        var mayBeOfEndpoint = _options.Edge is null;      // laxer rules stored even a public one for a signed-in user
+        if (response.IsLegacy && (mayBeOfEndpoint || Storability.MayBePersonalIfLegacy(response.Status, response.Freshness)))
         {
             _disk.Drop(entry);
             return null;

@@ -33,7 +33,7 @@ internal sealed record StoredResponse(int Status, HeaderDictionary Headers, Body
     /// <summary>The timestamp at which the fetch began that brought or confirmed this response. The earliest possible for a response from the disk.</summary>
     public long AskedAt { get; init; } = long.MinValue;
 
-    /// <summary>It comes from the disk of an earlier version. See <see cref="Storability.MayBePersonalIfLegacy"/>.</summary>
+    /// <summary>Laxer rules have let it be stored. See <see cref="Storability.MayBePersonalIfLegacy"/>.</summary>
     public bool IsLegacy { get; init; }
 
     /// <summary>When the origin made it.</summary>

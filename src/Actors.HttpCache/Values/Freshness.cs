@@ -31,8 +31,14 @@ internal readonly record struct Freshness(
     /// <summary>The origin has stated a positive lifetime, without <c>no-cache</c>. No setting changes this.</summary>
     public bool OriginAllowsReuse { get; private init; }
 
+    /// <summary>The origin has said <c>public</c>. A lifetime alone is often meant for the browser of one user.</summary>
+    public bool IsPublic { get; private init; }
+
+    /// <summary>It is HTML or JSON without <c>public</c>. A client with a personal header might get another one from the origin.</summary>
+    public bool IsPageForStrangers { get; private init; }
+
     /// <summary>The response may serve other clients even if its request had a personal header outside the key.</summary>
-    public bool IsForAnybody => OriginAllowsReuse && !IsImposed;
+    public bool IsForAnybody => IsPublic && OriginAllowsReuse && !IsImposed;
 
     /// <summary>The part of <see cref="InitialAge"/> that the header <c>Age</c> states.</summary>
     public TimeSpan StatedAge { get; private init; }
@@ -56,6 +62,8 @@ internal readonly record struct Freshness(
             control.StaleIfError ?? (control.SharedMaxAge is null ? null : TimeSpan.Zero)) // s-maxage allows no stale response by itself
         {
             OriginAllowsReuse = stated > TimeSpan.Zero && !control.NoCache,
+            IsPublic = control.Public,
+            IsPageForStrangers = !control.Public && MediaTypes.IsPage(headers.ContentType),
             StatedAge = age,
             OriginAge = CacheControl.DeltaSeconds(HeaderList.Split(headers[OriginAgeHeader]).FirstOrDefault("")),
         };

@@ -18,6 +18,12 @@ internal static class MediaTypes
     /// <summary>Server-sent events.</summary>
     public static bool IsEvents(string? type) => Name(type).Equals("text/event-stream", StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>HTML or JSON.</summary>
+    public static bool IsPage(string? type) => Name(type).Equals("text/html", StringComparison.OrdinalIgnoreCase)
+        || Name(type).Equals("application/xhtml+xml", StringComparison.OrdinalIgnoreCase)
+        || Name(type).EndsWith("/json", StringComparison.OrdinalIgnoreCase)
+        || Name(type).EndsWith("+json", StringComparison.OrdinalIgnoreCase);
+
     /// <summary>Not gRPC-Web, which works with any version of HTTP.</summary>
     public static bool IsGrpc(string? type) => Name(type).Equals("application/grpc", StringComparison.OrdinalIgnoreCase)
         || Name(type).StartsWith("application/grpc+", StringComparison.OrdinalIgnoreCase);

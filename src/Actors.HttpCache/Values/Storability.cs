@@ -22,12 +22,12 @@ internal static class Storability
         return AllowsForAnybody(status, response, freshness);
     }
 
-    /// <summary>Whether a copy from commit b994a23 or earlier may be one user's answer.</summary>
-    /// <remarks>That commit looks for personal headers only where a setting gives the lifetime, and never for a part.</remarks>
+    /// <summary>Whether a copy that was stored under laxer rules may be one user's answer.</summary>
+    /// <remarks>The laxest ones looked for personal headers only where a setting gives the lifetime, and never for a part.</remarks>
     public static bool MayBePersonalIfLegacy(int status, Freshness freshness)
     {
         if (freshness.IsExplicit || freshness.AlwaysValidate || status == StatusCodes.Status206PartialContent)
-            return !freshness.OriginAllowsReuse;
+            return !(freshness.IsPublic && freshness.OriginAllowsReuse);
         return !freshness.IsImposed || freshness.Lifetime <= TimeSpan.Zero;
     }
 

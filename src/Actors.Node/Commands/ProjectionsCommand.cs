@@ -3,7 +3,7 @@ using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
 
-/// <summary><c>actors projections [pause|resume|rebuild|skip|drop-deleted|delete NAME]</c>.</summary>
+/// <summary><c>actors projections [pause|resume|rebuild|skip|accept-gap|drop-deleted|delete NAME]</c>.</summary>
 internal static class ProjectionsCommand
 {
     private const string Path = "/v1/projections";
@@ -17,6 +17,7 @@ internal static class ProjectionsCommand
         command.Add(Order(terminal, "resume", "Lets a paused or stopped projection continue"));
         command.Add(Rebuild(terminal));
         command.Add(Skip(terminal));
+        command.Add(AcceptGap(terminal));
         command.Add(DropDeleted(terminal));
         command.Add(Delete(terminal));
         return command;
@@ -71,16 +72,37 @@ internal static class ProjectionsCommand
 
     private static Command Rebuild(Terminal terminal)
     {
-        const string Description = "Empties a read model, and projects the events that the journal still has";
+        const string Description = "Empties a read model, and projects the events again";
         var name = new Argument<string>("NAME") { Description = "The projection" };
-        var yes = new Option<bool>("--yes") { Description = "Confirms that the read model loses what deleted events have added to it" };
+        var yes = new Option<bool>("--yes") { Description = "Confirms that the read model is away until it has caught up" };
+        var with = new Option<bool>("--with-messages") { Description = "Sends the messages and effects of all events again" };
         var without = new Option<bool>("--without-messages")
         { Description = "Leaves out the messages and effects of the events that the state machine has got before" };
-        return ClientCommand.Create(terminal, "rebuild", Description, [name, yes, without], context =>
+        return ClientCommand.Create(terminal, "rebuild", Description, [name, yes, with, without], context =>
         {
             if (!context.Parsed.GetValue(yes))
                 throw new CommandException(ExitCode.Usage, "a rebuild empties the read model, and cannot repeat deleted events: add --yes");
-            return OrderAsync(terminal, context, name, context.Parsed.GetValue(without) ? "rebuild?without-messages=true" : "rebuild");
+            var order = (context.Parsed.GetValue(with), context.Parsed.GetValue(without)) switch
+            {
+                (true, true) => throw new CommandException(ExitCode.Usage, "--with-messages excludes --without-messages: choose one"),
+                (true, _) => "rebuild?with-messages=true",
+                (_, true) => "rebuild?without-messages=true",
+                _ => "rebuild",
+            };
+            return OrderAsync(terminal, context, name, order);
+        }, hasGroup: false);
+    }
+
+    private static Command AcceptGap(Terminal terminal)
+    {
+        const string Description = "Lets a projection that has stopped for deleted events continue without them";
+        var name = new Argument<string>("NAME") { Description = "The projection" };
+        var yes = new Option<bool>("--yes") { Description = "Confirms that the read model lacks these events for good" };
+        return ClientCommand.Create(terminal, "accept-gap", Description, [name, yes], context =>
+        {
+            if (!context.Parsed.GetValue(yes))
+                throw new CommandException(ExitCode.Usage, "the read model will lack the deleted events for good: add --yes");
+            return OrderAsync(terminal, context, name, "accept-gap");
         }, hasGroup: false);
     }
 

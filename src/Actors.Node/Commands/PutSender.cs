@@ -48,7 +48,7 @@ internal sealed class PutSender(ClientContext context) : IDisposable
         try
         {
             var answer = await SendAsync(HttpMethod.Post, PutsEndpoint.Path, body, "application/json");
-            if (!answer.IsOk)
+            if (!answer.IsOk && answer.Code != PutsEndpoint.FailedCode)
                 return answer.Code == "no-such-path" ? null : ForAll(Failed(answer));
             return answer.As<PutOutcomes>() is { Outcomes: var outcomes } && outcomes.Count == puts.Count && !outcomes.Contains(null)
                 ? [.. outcomes.Select(outcome => AttemptOf(outcome, answer))]

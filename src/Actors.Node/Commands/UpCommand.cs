@@ -25,7 +25,8 @@ internal static class UpCommand
     {
         var config = new Option<string?>("--config") { Description = $"The HOCON file with the common settings of the nodes [default: {DefaultConfig}]", HelpName = "FILE" };
         var nodes = NumberOption.Create("--nodes", "How many nodes [default: as many as the configuration names]", otherwise: null, min: 1, max: 32);
-        var data = new Option<string?>("--data") { Description = "The folder for the data of the nodes; the next 'up' can use it again [default: a temporary folder]", HelpName = "DIR" };
+        var data = new Option<string?>("--data")
+        { Description = "Keeps the data of the nodes [default: data/up in the project, or a temporary one]", HelpName = "DIR" };
         var httpPort = NumberOption.Create("--http-port", "The HTTP port of the first node; the other nodes use the next ports", otherwise: 8081, min: 1, max: 65_535, helpName: "PORT");
         var port = NumberOption.Create("--port", "The port of the first node for messages between nodes; the other nodes use the next ports", otherwise: 4051, min: 1, max: 65_535, helpName: "PORT");
         var host = new Option<string>("--host") { Description = "The address of this machine that the nodes listen on", DefaultValueFactory = _ => ClusterPlan.Loopback, HelpName = "ADDRESS" };
@@ -48,7 +49,8 @@ internal static class UpCommand
         {
             using var stop = new StopSignals();
             await using var unread = terminal.Unread.Register(stop.Stop);
-            using var folder = UpFolder.Open(parsed.GetValue(data));
+            var ofProject = parsed.GetValue(project) is { } path ? Application.DataFolderOf(path) : null;
+            using var folder = UpFolder.Open(parsed.GetValue(data) ?? ofProject);
             var backups = parsed.GetValue(restoreFrom) is { } source ? await BackupsAsync(folder, source) : null;
             var application = parsed.GetValue(project) is { } own
                 ? await Application.BuildAsync(own, parsed.GetValue(webPort)!.Value, folder.Path)
@@ -62,8 +64,10 @@ internal static class UpCommand
                 return (application is null ? planned : planned.Running(application)) with { RestoreFrom = backups };
             });
             folder.IsWanted = true;
+            await terminal.Text.WriteLineAsync(folder.FirstLine);
             await RunAsync(terminal, plan, stop);
             folder.IsWanted = false;
+            await terminal.Text.WriteLineAsync(folder.LastLine);
             return ExitCode.Ok;
         });
         return command;
@@ -183,7 +187,11 @@ internal static class UpCommand
         }
 
         if (plan.Network is not null)
-            return [$"{Self.Invocation} distribution create --origin {plan.Origin?.Url ?? "URL"}{at}", $"{Self.Invocation} distribution list{at}", $"{Self.Invocation} edges status{at}"];
+        {
+            var create = $"{Self.Invocation} distribution create --preset static --origin {plan.Origin?.Url ?? "URL"}{at}";
+            return [create, $"{Self.Invocation} distribution list{at}", $"{Self.Invocation} edges status{at}"];
+        }
+
         return [$"{Self.Invocation} put greeting hello{of}{at}", $"{Self.Invocation} kill {primary}{at}", $"{Self.Invocation} get greeting{of}{at}"];
     }
 }

@@ -173,7 +173,7 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
 
     private async Task<Change> CreateAsync()
     {
-        var change = await Once.CreateAsync(SettingsDocument.Parse(await BodyAsync()));
+        var change = await Once.CreateAsync(Presets.RequireChosen(SettingsDocument.Parse(await BodyAsync())));
         (context.Response.StatusCode, context.Response.Headers.Location) = (StatusCodes.Status201Created, $"/v1/distributions/{change.Distribution!.Id}");
         return change;
     }

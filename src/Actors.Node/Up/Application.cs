@@ -32,6 +32,10 @@ internal sealed record Application(string Assembly, string Folder, int? WebPort)
             : throw new CommandException(ExitCode.Usage, $"--project {project} cannot run: name a program with one target framework");
     }
 
+    /// <summary>Where the nodes keep their data without <c>--data</c>.</summary>
+    /// <exception cref="CommandException">There is no such project.</exception>
+    public static string DataFolderOf(string project) => Path.Combine(Path.GetDirectoryName(FileOf(project))!, "data", "up");
+
     public ProcessStartInfo StartOf(PlannedNode node)
     {
         var start = new ProcessStartInfo("dotnet", ["exec", Assembly]);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.Hosting.Http.Platform;
 using Actors.Node.Platform;
@@ -68,6 +69,7 @@ internal sealed class NodeProcess(PlannedNode node, Action changed, ProcessStart
             var start = program ?? Self.With("node", "--supervised", "--config", node.ConfigFile);
             _process = new Process { StartInfo = start, EnableRaisingEvents = true };
             _process.StartInfo.Environment.TryAdd(YoungestGeneration, "4000000");
+            _process.StartInfo.Environment[ClusterIdCheck.ManagedVariable] = "1";
             _process.StartInfo.RedirectStandardInput = true;    // when it closes, the node stops: see Supervisor
             _process.StartInfo.RedirectStandardOutput = true;
             _process.StartInfo.RedirectStandardError = true;

@@ -31,6 +31,11 @@ internal sealed class UpFolder : IDisposable
     /// <summary>True when a temporary folder must not be deleted.</summary>
     public bool IsWanted { get; set; }
 
+    public string FirstLine =>
+        _isTemporary ? "the data of this cluster is deleted at its end; --data DIR keeps it" : $"the data of this cluster is in {Path}";
+
+    public string LastLine => _isTemporary ? "the data is deleted; --data DIR would have kept it" : $"the data stays in {Path}";
+
     /// <summary>Opens a folder, and creates it if it does not exist.</summary>
     /// <exception cref="CommandException">The folder cannot be created, or another <c>up</c> uses it.</exception>
     public static UpFolder Open(string? path)

@@ -35,6 +35,9 @@ internal enum ParcelKind : byte
 
     /// <summary>Only in the answer with <see cref="WaitingItems"/>.</summary>
     Effect = 5,
+
+    /// <summary>A <c>Tell</c> that waited when its entity stopped. The journal and a node of 0.5.0 treat it as a result.</summary>
+    Tell = 6,
 }
 
 /// <summary>Anything that waits for an entity's handler.</summary>

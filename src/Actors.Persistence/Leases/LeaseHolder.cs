@@ -78,7 +78,7 @@ internal sealed class LeaseHolder(
         while (true)
         {
             var reply = await Requests.UntilAnsweredAsync(
-                group, left => group.QueryAsync(LeaseMachine.Query(name), ReadMode.Barrier, left), time, times.Operation, isHarmlessTwice: true).ConfigureAwait(false);
+                group, left => group.TryQueryAsync(LeaseMachine.Query(name), ReadMode.Barrier, left), time, times.Operation, isHarmlessTwice: true).ConfigureAwait(false);
             var present = reply.Payload.IsEmpty ? null : LeaseRecord.Read(reply.Payload);
             if (!_isWanted)
                 return false;
@@ -163,7 +163,7 @@ internal sealed class LeaseHolder(
     private async Task<LeaseRecord?> SubmitAsync(LeaseCommand kind, long token, long renewal, TimeSpan patience)
     {
         var command = LeaseMachine.Command(kind, name, new LeaseRecord(owner, holder, token, renewal, times.Silence));
-        var reply = await Requests.UntilAnsweredAsync(group, left => group.SubmitAsync(command, timeout: left), time, patience, isHarmlessTwice: true).ConfigureAwait(false);
+        var reply = await Requests.UntilAnsweredAsync(group, left => group.TrySubmitAsync(command, timeout: left), time, patience, isHarmlessTwice: true).ConfigureAwait(false);
         return reply.Payload.IsEmpty ? null : LeaseRecord.Read(reply.Payload);
     }
 }

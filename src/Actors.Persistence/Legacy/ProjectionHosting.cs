@@ -10,8 +10,6 @@ namespace Actors.Persistence.Projections;
 /// <summary>Projections of the replicated journal, in an application that is assembled with Akka.Hosting.</summary>
 public static class ProjectionHosting
 {
-    private static readonly TimeSpan DefaultWait = TimeSpan.FromSeconds(10);
-
     /// <summary>Runs a projection once in the cluster. Call it on every node. Adds the health check <c>projections</c>.</summary>
     /// <typeparam name="T">Its constructor may ask for services. The services get the typed group of a state machine.</typeparam>
     /// <param name="builder">The builder, after <c>WithReplicatedPersistence</c>.</param>
@@ -28,8 +26,9 @@ public static class ProjectionHosting
     }
 
     /// <summary>The operations on the projections of an actor system that was started with <see cref="WithProjection"/>.</summary>
-    public static ProjectionAdmin GetProjections(this ActorSystem system) =>
-        new(HostedProjections.Of(system).Control, SystemEnd.Of(system).Time, IHostedNode.Of(system).Projections);
+    public static ProjectionAdmin GetProjections(this ActorSystem system) => new(
+        HostedProjections.Of(system).Control, SystemEnd.Of(system).Time, IHostedNode.Of(system).Projections,
+        name => IDeclaresProjection.Find(system, name));
 
     /// <summary>Waits until a projection has the events that a persistent actor has stored before this call.</summary>
     /// <param name="system">The actor system of any node that has the projection.</param>
@@ -39,10 +38,12 @@ public static class ProjectionHosting
     /// <param name="cancellation">Ends the waiting.</param>
     /// <exception cref="KeyNotFoundException">This node's program has no such projection.</exception>
     /// <exception cref="OperationFailedException">The time is up, or a group does not answer. The events stay stored.</exception>
+    /// <exception cref="InvalidOperationException">The projection is of another class, or no event of the actor has its tag.</exception>
     public static Task WaitForProjectionAsync(
         this ActorSystem system, string name, string persistenceId, TimeSpan? timeout = null, CancellationToken cancellation = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(persistenceId);
-        return ProjectionWait.RunAsync(HostedProjections.Of(system).PartsOf(name), persistenceId, timeout ?? DefaultWait, cancellation);
+        var parts = HostedProjections.Of(system).PartsOf(name);
+        return ProjectionWait.RunAsync(parts, persistenceId, timeout ?? ProjectionWait.DefaultTimeout, cancellation);
     }
 }

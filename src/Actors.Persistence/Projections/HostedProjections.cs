@@ -49,6 +49,7 @@ internal sealed class HostedProjections(ExtendedActorSystem system) : IExtension
         }
 
         var (journals, projection) = (PersistenceGroups.Of(system), Create<T>());
+        var ofEntities = (projection as IEntityProjection)?.DecoderIn(system, source);
         var worker = new ProjectionWorker(new ProjectionParts
         {
             Name = name,
@@ -61,7 +62,8 @@ internal sealed class HostedProjections(ExtendedActorSystem system) : IExtension
             FindJournal = journals.DataOf(source.Plugin).FindAsync,
             KeepsDeletedEventsFor = plugins.KeepsDeletedEventsFor(source.Plugin),
             NewsOf = journals.NewsOf,
-            Decode = (projection as IEntityProjection)?.DecoderIn(system, source) ?? PlainDecoder(name, source),
+            Decode = ofEntities is null ? PlainDecoder(name, source) : ofEntities.Decode,
+            FindForeignAsync = ofEntities is null ? ProjectionParts.ReadsAll : ofEntities.FindForeignAsync,
             SkipObstacle = unreadable => SkipGuard.Obstacle(system, unreadable.TypeName),
             Time = _host.Node.Time,
             Random = Random.Shared,

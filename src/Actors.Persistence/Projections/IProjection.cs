@@ -20,7 +20,17 @@ public interface IProjection
 public interface IEntityProjection : IProjection
 {
     /// <exception cref="ConfigurationException">The source does not have all events of that class.</exception>
-    internal DecodeEvent DecoderIn(ExtendedActorSystem system, Source source);
+    internal IEntityDecoder DecoderIn(ExtendedActorSystem system, Source source);
+}
+
+/// <summary>Decodes the events of one class of entities, and finds the persistence ids of all others.</summary>
+internal interface IEntityDecoder
+{
+    /// <inheritdoc cref="FindForeignIds"/>
+    ValueTask<IReadOnlySet<string>> FindForeignAsync(JournalGroups journal, IEnumerable<string> persistenceIds);
+
+    /// <inheritdoc cref="DecodeEvent"/>
+    IReadOnlyList<EventEnvelope> Decode(StoredEvent stored, ReadOnlyMemory<byte> content, Offset offset);
 }
 
 /// <summary>Lets a <see cref="StateMachine{TCommand, TReply}"/> get a command for each event, exactly once.</summary>

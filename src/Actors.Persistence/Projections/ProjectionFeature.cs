@@ -3,15 +3,16 @@ using Actors.Hosting.Projections;
 using Actors.Membership;
 using Actors.Persistence.Members;
 using Actors.Replication;
+using Actors.Typed;
 using Akka.Configuration;
 using Akka.Hosting;
 
 namespace Actors.Persistence.Projections;
 
 /// <summary>Runs a projection once in the cluster.</summary>
-internal sealed class ProjectionFeature<T> : NodeFeature where T : class, IProjection
+internal sealed class ProjectionFeature<T> : NodeFeature, IDeclaresProjection where T : class, IProjection
 {
-    private readonly string _name;
+    private static readonly Type[] Senders = [typeof(MessagingStateMachine<,>), typeof(StateMachine<,,>), typeof(AtLeastOnceProjection)];
 
     public ProjectionFeature(string name, Source source, ProjectionSettings? settings)
     {
@@ -22,12 +23,16 @@ internal sealed class ProjectionFeature<T> : NodeFeature where T : class, IProje
                 + $"or digit. 'projections', 'leases', '{PluginSettings.FirstGroup}' and '{ReservedGroups.Prefix}*' are taken");
         }
 
-        _name = name;
+        ProjectionName = name;
         settings = (settings ?? new ProjectionSettings()).Validated(name);
         var control = GroupOf<ProjectionControl>(ProjectionControl.Group.Value);
         InjectedGroups = typeof(T).IsAssignableTo(typeof(IStateMachine)) ? [control, GroupOf<T>(name)] : [control];
         Steps = [StartStep.In(NodeStage.Application, system => HostedProjections.Of(system).Start<T>(name, source, settings))];
     }
+
+    public string ProjectionName { get; }
+
+    public bool CanSend => IsSender(typeof(T));
 
     public override IEnumerable<StartStep> Steps { get; }
 
@@ -39,8 +44,13 @@ internal sealed class ProjectionFeature<T> : NodeFeature where T : class, IProje
     public override void Configure(AkkaConfigurationBuilder akka)
     {
         if (typeof(T).IsAssignableTo(typeof(IEntityProjection)))
-            NodeRole.Add(akka, ErasureRoles.OfProjection(_name));
+            NodeRole.Add(akka, ErasureRoles.OfProjection(ProjectionName));
     }
+
+    public bool IsReadModel(IStateMachine machine) => machine is T;
+
+    private static bool IsSender(Type? type) =>
+        type is not null && (Senders.Contains(type.IsGenericType ? type.GetGenericTypeDefinition() : type) || IsSender(type.BaseType));
 
     private static FeatureGroup GroupOf<TMachine>(string name) where TMachine : class => new(
         name,

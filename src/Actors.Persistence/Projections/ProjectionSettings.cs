@@ -52,6 +52,9 @@ public sealed record ProjectionSettings
     /// <summary>Where a new projection begins. Default <see cref="StartFrom.Beginning"/>.</summary>
     public StartFrom StartFrom { get; init; }
 
+    /// <summary>True lets it continue without events that were deleted before it read them. By default, it stops for an operator.</summary>
+    public bool AcceptGaps { get; init; }
+
     internal Backoff Backoff => new(RetryAfter, LongestPause);
 
     internal ProjectionSettings Validated(string name)

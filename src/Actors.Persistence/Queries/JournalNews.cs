@@ -48,7 +48,8 @@ internal sealed class JournalNews(JournalClient journal, Jobs jobs, byte[]? key 
     {
         var seen = await journal.PresentAsync().ConfigureAwait(false);
         Wake([]);       // waiting queries have perhaps read before this index
-        await foreach (var change in journal.Group.WatchAsync(key ?? JournalMachine.News, seen, stop).ConfigureAwait(false))
+        var changes = journal.Group.WatchReplicaAsync(key ?? JournalMachine.News, seen, withPositions: false, stop);
+        await foreach (var change in changes.ConfigureAwait(false))
             Wake(Topics.Decode(change.Payload));
     }
 

@@ -1,5 +1,5 @@
 using System.Runtime.Serialization;
-using Actors.Persistence;
+using Actors.Replication.Operations;
 
 // Akka.Remote sends the fields of GetObjectData, and makes the exception with its serialization constructor.
 #pragma warning disable SYSLIB0051, CS0672

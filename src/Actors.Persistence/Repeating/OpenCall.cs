@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using Actors.Replication.Operations;
+using Actors.Timing;
 using Akka.Actor;
 using Akka.Actor.Internal;
 
@@ -17,6 +19,7 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
     private volatile bool _wasRepeated;
     private volatile bool _isForwarded;
     private volatile bool _hasEnded;
+    private CausedWrites? _caused;
     private ICallTicket? _ticket;
     private CancellationTokenRegistration _cancellation;
     private TimeSpan _timeout;
@@ -71,6 +74,7 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
     public Task<T> RunAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         _timeout = timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout;
+        _caused = CausedWrites.NoteCall();
         var hasRoom = _table.Add(this);
         _cancellation = cancellation.UnsafeRegister(static (call, token) => ((OpenCall<T>)call!).Cancel(token), this);
         if (!hasRoom)
@@ -197,9 +201,17 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
     /// <param name="isOfAllAttempts">True when no other attempt can have another outcome.</param>
     protected void Fail(Exception failure, bool isOfAllAttempts = false)
     {
-        if (End(isAnswered: false))
-            _reply.TrySetException(_wasRepeated && !isOfAllAttempts ? failure.With(FailureMark.MayBeApplied) : failure);
+        if (!End(isAnswered: false))
+            return;
+        if (_wasRepeated && !isOfAllAttempts)
+            failure.With(FailureMark.MayBeApplied);
+        if (failure.IsNotApplied())
+            NoteHarmless();
+        _reply.TrySetException(failure);
     }
+
+    /// <summary>No attempt of this call has changed anything, or still can.</summary>
+    protected void NoteHarmless() => Interlocked.Exchange(ref _caused, null)?.NoteHarmless();
 
     private void Cancel(CancellationToken token)
     {

@@ -89,7 +89,7 @@ internal sealed partial class JournalClient
     }
 
     /// <returns>Null from a replica of an earlier version.</returns>
-    private async Task<ReadOnlyMemory<byte>?> TryQueryAsync(ByteWriter query)
+    public async Task<ReadOnlyMemory<byte>?> TryQueryAsync(ByteWriter query)
     {
         try
         {

@@ -11,15 +11,11 @@ internal sealed record KeptRange(ReadOnlyMemory<byte> Id, long First, long Last,
     private byte[] Key => JournalKeys.KeptRange(Id.Span, Last);
 
     /// <summary>The range of an event that is deleted and still listed.</summary>
-    public static KeptRange Of(IStateReader state, ListedEvent kept)
-    {
-        var (from, to) = (JournalKeys.KeptRange(kept.Id.Span, kept.Number), JournalKeys.KeptRange(kept.Id.Span, long.MaxValue));
-        var (key, row) = state.Scan(from, [.. to, 0]).First();
-        var reader = new ByteReader(row);
-        var (first, bytes) = (reader.Int64(), reader.Int64());
-        var holders = ByteReader.Array(ref reader, sizeof(long), (ref each) => each.Int64());
-        return new KeptRange(kept.Id, first, JournalKeys.NumberOf(key), bytes, holders);
-    }
+    public static KeptRange Of(IStateReader state, ListedEvent kept) => From(state, kept.Id, kept.Number).First();
+
+    /// <summary>The oldest range of an id that a subscription holds; null for none.</summary>
+    public static KeptRange? FirstHeldBy(IStateReader state, ReadOnlyMemory<byte> id, long holder) =>
+        From(state, id, number: 0).FirstOrDefault(range => range.Holders.Contains(holder));
 
     public void Add(IStateSpace state) => state.Add(Key, Encode());
 
@@ -44,6 +40,19 @@ internal sealed record KeptRange(ReadOnlyMemory<byte> Id, long First, long Last,
         remover.Save();
         state.Delete(Key);
         return Last - First + 1 + (Bytes / DeletedEvent.BytesPerStep);
+    }
+
+    /// <summary>The ranges of an id that end at this number or later.</summary>
+    private static IEnumerable<KeptRange> From(IStateReader state, ReadOnlyMemory<byte> id, long number) =>
+        state.Scan(JournalKeys.KeptRange(id.Span, number), [.. JournalKeys.KeptRange(id.Span, long.MaxValue), 0])
+            .Select(row => Decode(id, row.Key, row.Value));
+
+    private static KeptRange Decode(ReadOnlyMemory<byte> id, byte[] key, byte[] row)
+    {
+        var reader = new ByteReader(row);
+        var (first, bytes) = (reader.Int64(), reader.Int64());
+        var holders = ByteReader.Array(ref reader, sizeof(long), (ref each) => each.Int64());
+        return new KeptRange(id, first, JournalKeys.NumberOf(key), bytes, holders);
     }
 
     private byte[] Encode()

@@ -4,6 +4,13 @@ using AppNamespace;
 
 var builder = WebApplication.CreateBuilder(args);
 
+// Each request is read into memory, so these bound what callers can make a node hold. Raise them with the node's memory.
+builder.WebHost.ConfigureKestrel(server =>
+{
+    server.Limits.MaxRequestBodySize = 128_000;
+    server.Limits.MaxConcurrentConnections = 2_000;
+});
+
 // The section "Actors" of the settings makes this a node of a cluster. Without it, it is a single node for development.
 builder.AddActors("app", shop => shop.AddEntity<Cart>("carts").AddProjection<Demand>("demand"));
 

@@ -112,8 +112,8 @@ internal sealed class BackupSwarm : WholeNodeSwarm
     private static async Task ToggleAsync(ClusterNode node)
     {
         var keys = CauseChains.KeysOf(node, Stock);
-        if (await keys.DeleteAsync("a").ConfigureAwait(false) is { Changed: false })
-            await keys.PutAsync("a", "").ConfigureAwait(false);
+        if (await keys.TryDeleteAsync("a").ConfigureAwait(false) is { Changed: false })
+            await keys.TryPutAsync("a", "").ConfigureAwait(false);
     }
 
     private void Restore(Manifest backup)
@@ -205,7 +205,7 @@ internal sealed class BackupSwarm : WholeNodeSwarm
         var (keys, found) = (CauseChains.KeysOf(_cluster.Running.First().Node, Again), new List<(string Key, long Revision)>());
         for (ScanPage? page = null; page?.More is not false;)
         {
-            page = _cluster.Await(keys.ScanAsync("", found.LastOrDefault().Key ?? ""));
+            page = _cluster.Await(keys.TryScanAsync("", found.LastOrDefault().Key ?? ""));
             if (page.Outcome is not Outcome.Ok)
                 return page.Error;
             found.AddRange(page.Entries.Select(entry => (entry.Key.ToText(), entry.Revision)));
@@ -214,7 +214,7 @@ internal sealed class BackupSwarm : WholeNodeSwarm
         found.RemoveAll(entry => entry.Key == BackupRules.LaterKey);
         if (!found.SequenceEqual(wanted))
             _simulation.Fail("A Restore Gives The Backup", $"{found.Count} of {wanted.Count}; lost: {string.Concat(wanted.Except(found))}");
-        var written = _cluster.Await(keys.PutAsync(BackupRules.LaterKey, ""));
+        var written = _cluster.Await(keys.TryPutAsync(BackupRules.LaterKey, ""));
         if (written.Outcome is Outcome.Ok && written.Revision <= revision)
             _simulation.Fail("Revisions Are Not Used Again", $"{written.Revision} comes after {revision}");
         return written.Outcome is Outcome.Ok ? null : written.Error;

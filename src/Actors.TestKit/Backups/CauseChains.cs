@@ -24,7 +24,7 @@ internal sealed class CauseChains(Simulation simulation, IReadOnlyList<string> p
         {
             var link = new Link(parts[_random.Next(parts.Count)], $"k{_links.Count:d5}", Answers);
             _links.Add(link);
-            if (await KeysOf(node, link.Part).PutAsync(link.Key, "").ConfigureAwait(false) is not { Outcome: Outcome.Ok })
+            if (await KeysOf(node, link.Part).TryPutAsync(link.Key, "").ConfigureAwait(false) is not { Outcome: Outcome.Ok })
                 return;
             link.Answer = ++Answers;
             link.AnsweredAt = simulation.Now;

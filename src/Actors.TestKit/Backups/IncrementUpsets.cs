@@ -50,7 +50,7 @@ internal sealed class IncrementUpsets
     public async Task ChangeAsync(ClusterNode node)
     {
         var (keys, key) = (CauseChains.KeysOf(node, _keyspace), $"x{_random.Next(8)}");
-        Task toggle = _random.Chance(0.5) ? keys.PutAsync(key, "") : keys.DeleteAsync(key);
+        Task toggle = _random.Chance(0.5) ? keys.TryPutAsync(key, "") : keys.TryDeleteAsync(key);
         await Task.WhenAll(toggle, ScribbleAsync(node)).ConfigureAwait(false);
         if (!_random.Chance(0.02))
             return;
@@ -87,7 +87,7 @@ internal sealed class IncrementUpsets
     private async Task ScribbleAsync(ClusterNode node)
     {
         for (var left = 1 + _random.Next(4); left > 0; left--)
-            await node.ClientOf(Group).SubmitAsync(Scribbles.Draw(_random)).ConfigureAwait(false);
+            await node.ClientOf(Group).TrySubmitAsync(Scribbles.Draw(_random)).ConfigureAwait(false);
     }
 
     private void AwaitMatch(Action check)

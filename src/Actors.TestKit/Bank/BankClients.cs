@@ -70,7 +70,7 @@ internal sealed class BankClients(Simulation simulation, int accounts, IReadOnly
             ? node.ClientOf(new GroupId(booking.Account))
             : node.Replication.FindKeyspace(BankAccount.Keyspace)!.Of(Encoding.UTF8.GetBytes(booking.Account));
         byte[] command = [(byte)TypedRequest.Command, .. JsonCodec.Default.Encode(booking)];
-        var reply = await account.SubmitAsync(command).ConfigureAwait(false);
+        var reply = await account.TrySubmitAsync(command).ConfigureAwait(false);
         if (reply.Outcome is Outcome.Overloaded && reply.Error.Contains("OutboxLimit", StringComparison.Ordinal))
             simulation.Reached(FullOutbox);
         if (reply.Outcome is not Outcome.Ok && !reply.NotApplied)

@@ -85,7 +85,7 @@ public sealed class SimBroadcast
         var text = $"{node}.{_sent[node] = _sent.GetValueOrDefault(node) + 1}".PadRight(bytes, ' ');
         Checker.OnBroadcast(node, life.Number, text);
         var buffer = Encoding.UTF8.GetBytes(text);
-        _ = GroupAt(node).BroadcastAsync(buffer).ContinueWith(
+        _ = GroupAt(node).TryBroadcastAsync(buffer).ContinueWith(
             sent => Checker.OnResult(text, sent.Result.Result, sent.Result.Id),
             CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         Array.Fill(buffer, (byte)'#');      // the application reuses its buffer

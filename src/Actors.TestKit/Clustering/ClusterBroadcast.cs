@@ -38,7 +38,7 @@ internal sealed class ClusterBroadcast
                 return;
             Listen(member.Node.StartBroadcast([_settings]), member.Name, after: 0);
             var group = GroupAt(member);
-            member.Node.Jobs.Repeat("broadcast", TimeSpan.FromSeconds(5), _ => group.BroadcastAsync(new byte[1]));
+            member.Node.Jobs.Repeat("broadcast", TimeSpan.FromSeconds(5), _ => group.TryBroadcastAsync(new byte[1]));
         };
     }
 
@@ -55,7 +55,7 @@ internal sealed class ClusterBroadcast
         if (nodes.Count != size || members.Count != size)
             return $"the broadcast group lacks a whole view of {size}: {string.Join("; ", views.Select(each => Text(each.At, each.View)))}";
 
-        var sent = Task.WhenAll(members.Select(each => GroupAt(each.At).BroadcastAsync(new byte[1])));
+        var sent = Task.WhenAll(members.Select(each => GroupAt(each.At).TryBroadcastAsync(new byte[1])));
         _cluster.Simulation.RunFor(TimeSpan.FromSeconds(0.5));
         if (!sent.IsCompleted)
             return $"a broadcast waits in view {view.Number}";
@@ -72,7 +72,7 @@ internal sealed class ClusterBroadcast
     private string? FlawOfAllNodes()
     {
         var running = _cluster.Running.ToList();
-        var sent = Task.WhenAll(running.Select(member => GroupAt(member).BroadcastAsync(new byte[1])));
+        var sent = Task.WhenAll(running.Select(member => GroupAt(member).TryBroadcastAsync(new byte[1])));
         _cluster.Simulation.RunFor(TimeSpan.FromSeconds(1));
         if (!sent.IsCompleted)
             return "a broadcast to all nodes waits";

@@ -100,7 +100,7 @@ internal sealed class ClusterClients(SimCluster cluster, ClusterLoad load, Seede
 
     private async Task CountOnceAsync(IReplicatedGroup group)
     {
-        var sum = await new KeyValueClient(group).IncrementAsync(Encoding.UTF8.GetBytes($"stop{++_stops}")).ConfigureAwait(false);
+        var sum = await new KeyValueClient(group).TryIncrementAsync(Encoding.UTF8.GetBytes($"stop{++_stops}")).ConfigureAwait(false);
         if (sum.Outcome is not Outcome.Ok)
             return;
         Simulation.World.Require(sum.Number == 1, "Linearizability", $"a write during a stop was applied {sum.Number} times");

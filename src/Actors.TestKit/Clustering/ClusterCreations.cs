@@ -78,7 +78,7 @@ internal sealed class ClusterCreations : IDefinitionReader
             return;
         var (before, isOver) = (_counts.GetValueOrDefault(generation), Recorded?.HasDeleted(generation) is true);
         var keys = new KeyValueClient(node.Replication.FindKeyspace(Name)?.Keys ?? node.Replication.Group(new GroupId(Name)));
-        var result = await keys.IncrementAsync("count"u8.ToArray()).ConfigureAwait(false);
+        var result = await keys.TryIncrementAsync("count"u8.ToArray()).ConfigureAwait(false);
         if (result.Outcome is not Outcome.Ok)
             return;
         var world = _cluster.Simulation.World;

@@ -69,12 +69,12 @@ internal sealed class ClusterLoad
 
     private static async Task<string?> UseAsync(string name, KeyValueClient client, KeyValueLoad load)
     {
-        if (await client.IncrementAsync("uses"u8.ToArray()).ConfigureAwait(false) is { Outcome: not Outcome.Ok } failed)
+        if (await client.TryIncrementAsync("uses"u8.ToArray()).ConfigureAwait(false) is { Outcome: not Outcome.Ok } failed)
             return $"a write to {name}: {failed.Error}";
         foreach (var key in load.KeyNames)
         {
             var entry = load.History.Begin(0, new KeyValueOperation.Get(key));
-            var read = await client.GetAsync(Encoding.UTF8.GetBytes(key)).ConfigureAwait(false);
+            var read = await client.TryGetAsync(Encoding.UTF8.GetBytes(key)).ConfigureAwait(false);
             if (read.Outcome is not Outcome.Ok)
                 return $"a read of {name}: {read.Error}";
             load.History.Done(entry, new KeyValueResult(true, read.Found ? Encoding.UTF8.GetString(read.Value.Span) : null));

@@ -105,7 +105,7 @@ internal sealed class ClusterReleases
             return;
         var id = node.SettingsOf(new GroupId(_name))?.Id ?? new GroupId(_name);
         var (before, wasRetired) = (_counts.GetValueOrDefault(id), _wasRetired.Contains(id));
-        var result = await new KeyValueClient(keys).IncrementAsync("count"u8.ToArray()).ConfigureAwait(false);
+        var result = await new KeyValueClient(keys).TryIncrementAsync("count"u8.ToArray()).ConfigureAwait(false);
         if (result.Outcome is not Outcome.Ok)
             return;
         _cluster.Simulation.World.Require(result.Number > before, "Linearizability", $"{id} counts {result.Number} after {before}");

@@ -36,7 +36,7 @@ internal sealed class RegionClients(Simulation simulation)
     {
         var key = $"{region}/{++_count}";
         _keys[key] = Fate.Unknown;
-        var result = await ClientOf(node).PutAsync(key, key).ConfigureAwait(false);
+        var result = await ClientOf(node).TryPutAsync(key, key).ConfigureAwait(false);
         if (result.Outcome is not Outcome.Ok)
             return $"a write of {key}: {result.Error}";
         Answers++;
@@ -51,7 +51,7 @@ internal sealed class RegionClients(Simulation simulation)
     public Task DeleteAllAsync(ClusterNode node, string region) => Task.WhenAll(KeysOf(region).ConvertAll(async key =>
     {
         _keys[key] = Fate.Deleting;
-        if (await ClientOf(node).DeleteAsync(key).ConfigureAwait(false) is { Outcome: Outcome.Ok, Changed: true })
+        if (await ClientOf(node).TryDeleteAsync(key).ConfigureAwait(false) is { Outcome: Outcome.Ok, Changed: true })
             _keys.Remove(key);
     }));
 
@@ -59,7 +59,7 @@ internal sealed class RegionClients(Simulation simulation)
     public async Task<string?> MissingAsync(ClusterNode node, string region)
     {
         var keys = KeysOf(region).FindAll(key => _keys[key] is Fate.Stored);
-        var reads = await Task.WhenAll(keys.Select(key => ClientOf(node).GetAsync(key))).ConfigureAwait(false);
+        var reads = await Task.WhenAll(keys.Select(key => ClientOf(node).TryGetAsync(key))).ConfigureAwait(false);
         return keys.Zip(reads).Where(each => each.Second is not { Outcome: Outcome.Ok, Found: true })
             .Select(each => $"{each.First} cannot be read: {each.Second.Error}").FirstOrDefault();
     }

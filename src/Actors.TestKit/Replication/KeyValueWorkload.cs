@@ -39,8 +39,8 @@ internal sealed class KeyValueWorkload : UntypedActor, IWithTimers
     {
         Start(context, load, client, message => _ = message switch
         {
-            Submit m => AnswerAsync(group.SubmitAsync(m.Command, m.Token, m.Timeout), m.Complete),
-            Query m => AnswerAsync(group.QueryAsync(m.Content, m.Mode, m.Timeout), m.Complete),
+            Submit m => AnswerAsync(group.TrySubmitAsync(m.Command, m.Token, m.Timeout), m.Complete),
+            Query m => AnswerAsync(group.TryQueryAsync(m.Content, m.Mode, m.Timeout), m.Complete),
             _ => throw new ArgumentException($"a group has no answer to {message.GetType().Name}", nameof(message)),
         });
 

@@ -85,7 +85,7 @@ internal sealed class KeyspaceEnd(Simulation simulation, Keyspace keyspace, Shar
     {
         var client = new KeyValueClient(keyspace.Keys);
         var haveThem = await Task.WhenAll(history.Keys.ToList().Select(async key
-            => await client.GetAsync(key).ConfigureAwait(false) is { Outcome: Outcome.Ok } got && got.Revision == history.ChangesOf(key)[^1].Revision)).ConfigureAwait(false);
+            => await client.TryGetAsync(key).ConfigureAwait(false) is { Outcome: Outcome.Ok } got && got.Revision == history.ChangesOf(key)[^1].Revision)).ConfigureAwait(false);
         return !haveThem.Contains(false);
     }
 
@@ -94,7 +94,7 @@ internal sealed class KeyspaceEnd(Simulation simulation, Keyspace keyspace, Shar
     {
         var replies = await Task.WhenAll(load.Tokens.Select(async write =>
         {
-            var reply = await keyspace.Keys.SubmitAsync(KeyValueWorkload.Command(write.Operation), write.Token, TimeSpan.FromSeconds(2)).ConfigureAwait(false);
+            var reply = await keyspace.Keys.TrySubmitAsync(KeyValueWorkload.Command(write.Operation), write.Token, TimeSpan.FromSeconds(2)).ConfigureAwait(false);
             load.OnRepeated(write, reply);
             return reply;
         })).ConfigureAwait(false);

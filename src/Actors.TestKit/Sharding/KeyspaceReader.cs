@@ -60,7 +60,7 @@ internal sealed class KeyspaceReader(Simulation simulation, ShardHistory history
 
         async Task<GroupReply> FetchAsync(TimeSpan? limit)
         {
-            var reply = await keyspace.Keys.QueryAsync(KeyValueCodec.WriteQuery(new KeyValueQuery { Op = KeyValueOp.Get, Key = key }), timeout: limit).ConfigureAwait(false);
+            var reply = await keyspace.Keys.TryQueryAsync(KeyValueCodec.WriteQuery(new KeyValueQuery { Op = KeyValueOp.Get, Key = key }), timeout: limit).ConfigureAwait(false);
             await PauseAsync(3_000).ConfigureAwait(false);
             return reply;
         }
@@ -80,7 +80,7 @@ internal sealed class KeyspaceReader(Simulation simulation, ShardHistory history
             var key = keys[context.Random.Next(keys.Count)];
             if (history.ChangesOf(key) is not [.., var last])
                 continue;
-            var got = await _client.GetRecentAsync(Encoding.UTF8.GetBytes(key), ReadMode.Near, last.Index, timeout: ReadLimit).ConfigureAwait(false);
+            var got = await _client.TryGetRecentAsync(Encoding.UTF8.GetBytes(key), ReadMode.Near, last.Index, timeout: ReadLimit).ConfigureAwait(false);
             simulation.World.Require(got.Outcome is not Outcome.Failed, "True Revisions Are Accepted", $"{key}: {got.Error}");
             var isSeen = got.Outcome is not Outcome.Ok || history.ChangesOf(key).Any(change => change.Index >= last.Index && change.Revision == got.Revision);
             simulation.World.Require(isSeen, "Own Writes Are Seen", $"{key} had revision {got.Revision} in an answer that had to include revision {last.Index}");
@@ -102,7 +102,7 @@ internal sealed class KeyspaceReader(Simulation simulation, ShardHistory history
 
     private async Task<long?> ReadNearAsync(string key)
     {
-        var got = await _client.GetAsync(Encoding.UTF8.GetBytes(key), ReadMode.Near, ReadLimit).ConfigureAwait(false);
+        var got = await _client.TryGetAsync(Encoding.UTF8.GetBytes(key), ReadMode.Near, ReadLimit).ConfigureAwait(false);
         if (got.Outcome is not Outcome.Ok)
             return null;
         var since = simulation.Now - got.Age;
@@ -125,7 +125,7 @@ internal sealed class KeyspaceReader(Simulation simulation, ShardHistory history
                         Require(found.Add(entry.Key.ToText()) && history.HadSince(entry.Key.ToText(), entry.Revision, begun), $"{entry.Key.ToText()} came twice, or with an old value");
                 }
             }
-            catch (ScanFailedException)
+            catch (OperationFailedException)
             {
                 continue;
             }

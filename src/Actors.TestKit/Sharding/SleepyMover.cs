@@ -34,6 +34,6 @@ internal sealed class SleepyMover(SeededRandom random)
     private void Repeat(Dictionary<GroupId, List<byte[]>> applied, IReplicatedGroup group)
     {
         if (applied.TryGetValue(group.Id, out var steps))
-            _ = group.SubmitAsync(steps[^(1 + random.Next(Math.Min(Reach, steps.Count)))]);
+            _ = group.TrySubmitAsync(steps[^(1 + random.Next(Math.Min(Reach, steps.Count)))]);
     }
 }

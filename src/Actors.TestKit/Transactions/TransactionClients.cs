@@ -72,19 +72,19 @@ internal sealed class TransactionClients(Simulation simulation, int parts)
                 var commit = await CommitAsync(map, transaction).ConfigureAwait(false);
                 return (commit, commit.FailedCondition is { } failed ? Refused(failed) : Committed(commit.Changes));
             case Scan:
-                var page = await map.ScanAsync(key).ConfigureAwait(false);
+                var page = await map.TryScanAsync(key).ConfigureAwait(false);
                 var entries = page.Entries.Select(entry => (Key: Text(entry.Key), Value: Text(entry.Value))).ToList();
                 foreach (var name in Names)
                     _seen[key + name] = entries.Find(entry => entry.Key == key + name).Value;
                 return (page, Scanned(entries));
             case GetWithExpiry:
-                var read = await map.GetWithExpiryAsync(key).ConfigureAwait(false);
+                var read = await map.TryGetWithExpiryAsync(key).ConfigureAwait(false);
                 return (read, new(read.ExpiresAt is not null, read.Found ? Text(read.Value) : null));
             case KeyValueOperation.Increment increment:
-                var sum = await map.IncrementAsync(key, increment.Delta).ConfigureAwait(false);
+                var sum = await map.TryIncrementAsync(key, increment.Delta).ConfigureAwait(false);
                 return (sum, new(true, $"{sum.Number}"));
             default:
-                var reply = await group.SubmitAsync(KeyValueWorkload.Command(operation)).ConfigureAwait(false);
+                var reply = await group.TrySubmitAsync(KeyValueWorkload.Command(operation)).ConfigureAwait(false);
                 var write = reply.Outcome is Outcome.Ok ? KeyValueCodec.ReadWriteReply(reply) : new WriteResult(reply);
                 return (write, new(write.Changed));
         }
@@ -107,7 +107,7 @@ internal sealed class TransactionClients(Simulation simulation, int parts)
                 simulation.After(time - Rounding, () => History.Begin(0, new Expiry(key, transaction.Id)));
         }
 
-        var result = await map.CommitAsync(steps).ConfigureAwait(false);
+        var result = await map.TryCommitAsync(steps).ConfigureAwait(false);
         if (result.FailedCondition is not null)
             simulation.Reached(ConditionFailed);
         if (result.Changes > 1 && transaction.Conditions.Length > 0)

@@ -91,15 +91,23 @@ internal sealed class BroadcastHandle : IBroadcast
 
         public BroadcastSettings Settings => settings;
 
-        public Task<(BroadcastResult Result, MessageId Id)> BroadcastAsync(ReadOnlyMemory<byte> payload)
+        public Task<(BroadcastResult Result, MessageId Id)> TryBroadcastAsync(ReadOnlyMemory<byte> payload)
         {
             var atEnd = _ended.IsCancellationRequested ? BroadcastResult.NotAMember : BroadcastResult.Unknown;
             var done = new PendingCall<(BroadcastResult, MessageId)>((atEnd, default), _continuations, _ended);
 
             // Members keep and send the message after the call has ended. One that is too long is only measured.
             var owned = payload.Length > settings.MaxMessageBytes ? payload : payload.ToArray();
-            participant(new BroadcastRequest(owned, (result, id) => done.Complete((result, id))));
+            var caused = CausedWrites.NoteCall();
+            participant(new BroadcastRequest(owned, Complete));
             return done.Task;
+
+            void Complete(BroadcastResult result, MessageId id)
+            {
+                if (result is not (BroadcastResult.Delivered or BroadcastResult.Unknown))
+                    caused?.NoteHarmless();
+                done.Complete((result, id));
+            }
         }
 
         public Task<BroadcastView> MembersAsync()

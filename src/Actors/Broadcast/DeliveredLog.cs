@@ -48,9 +48,8 @@ internal sealed class DeliveredLog(int kept, long keptBytes, ParticipantId membe
         var after = request.After ?? Last;
         if (request.IsFromCounter)
             after -= _countedBefore;
-        if (request.Run != 0)
-            after += request.Run - run;     // only the sum of a cursor's parts counts
-        var isOfOtherRun = after < 0 || after > Last;
+        var namesOtherRun = request.Run != 0 && request.Run != run;
+        var isOfOtherRun = namesOtherRun || after < 0 || after > Last;
         if (isOfOtherRun || after < CompleteAfter)
         {
             if (!request.ReportsGaps)

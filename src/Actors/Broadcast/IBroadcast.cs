@@ -27,7 +27,7 @@ public interface IBroadcastGroup
     /// <summary>Sends a message to all members, including this one. The task completes when this member has delivered or refused the message.</summary>
     /// <remarks>A message that was not refused is sent for as long as this process runs. A caller that stops waiting does not learn the result.</remarks>
     /// <param name="payload">The call copies it, so the caller may reuse its memory at once.</param>
-    Task<(BroadcastResult Result, MessageId Id)> BroadcastAsync(ReadOnlyMemory<byte> payload);
+    Task<(BroadcastResult Result, MessageId Id)> TryBroadcastAsync(ReadOnlyMemory<byte> payload);
 
     /// <summary>The messages that this member delivers, in order. Each gap is an item with <see cref="Delivered.Missed"/>.</summary>
     /// <remarks>

@@ -17,7 +17,7 @@ internal sealed class OutsideGroup(BroadcastSettings settings, NodeId self) : IB
         $"{self} hears nothing of broadcast group '{settings.Id}', which has the fixed members {string.Join(", ", settings.Members)}: "
         + BroadcastTroubles.ChangeMembers(settings);
 
-    public Task<(BroadcastResult Result, MessageId Id)> BroadcastAsync(ReadOnlyMemory<byte> payload) =>
+    public Task<(BroadcastResult Result, MessageId Id)> TryBroadcastAsync(ReadOnlyMemory<byte> payload) =>
         Task.FromResult((BroadcastResult.NotAMember, default(MessageId)));
 
     /// <summary>Ends at once, because this node will never deliver a message.</summary>

@@ -22,7 +22,7 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
         Id = new ParticipantId(environment.Node, lives.Next());
         Random = new Random(environment.Seed);
         Log = Context.GetLogger();
-        var run = settings.Spec.OrderedBy is Orderer.Log ? 0 : BroadcastCursor.RunOf(Id.Incarnation);
+        var run = settings.Spec.OrderedBy is Orderer.Log ? 0 : BroadcastCursor.RunOf(Id);
         _bufferBytes = environment.BufferBytesOf(settings);
         Deliveries = new DeliveredLog(settings.DeliveredKept, _bufferBytes, Id, run, environment.CounterOf(settings.Id));
         Early = new EarlyBroadcasts(settings, _bufferBytes);

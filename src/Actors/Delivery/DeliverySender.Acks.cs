@@ -18,7 +18,7 @@ internal sealed partial class DeliverySender
             return;
         }
 
-        switch (_settings.Level)
+        switch (_settings.LevelOnWire)
         {
             case AckLevel.Received: SettleUpTo(m.Received, DeliveryStatus.Received); break;
             case AckLevel.Delivered: SettleUpTo(m.Delivered, DeliveryStatus.Delivered); break;

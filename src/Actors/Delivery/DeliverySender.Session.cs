@@ -11,7 +11,8 @@ internal sealed partial class DeliverySender
         _session = 0;
         _openAttempt++;
         _openSentAt = Now;
-        Peer.Tell(new Open(_origin, _incarnation, _address, _openAttempt, _window.Lowest, _settings.Guarantee, _settings.Level), ActorRefs.NoSender);
+        var open = new Open(_origin, _incarnation, _address, _openAttempt, _window.Lowest, _settings.Guarantee, _settings.LevelOnWire);
+        Peer.Tell(open, ActorRefs.NoSender);
         Arm();
     }
 

@@ -45,8 +45,9 @@ public sealed record DeliverySettings
     /// <summary>What the link promises. Default: at least once.</summary>
     public Guarantee Guarantee { get; init; } = Guarantee.AtLeastOnce;
 
-    /// <summary>What an acknowledgement means. Default: delivered. <see cref="Guarantee.EffectivelyOnce"/> needs processed. At most once has no acknowledgements.</summary>
-    public AckLevel Level { get; init; } = AckLevel.Delivered;
+    /// <summary>What an acknowledgement means. The sender decides it. There is no default, because only processed loses nothing.</summary>
+    /// <remarks><see cref="Guarantee.EffectivelyOnce"/> needs processed. At most once has no acknowledgements, and no level.</remarks>
+    public AckLevel? Level { get; init; }
 
     /// <summary>How many sequence numbers may lie between the first unsettled message and the last one sent, on both sides. A power of two from 64 to 65,536. Default 1,024.</summary>
     public int WindowMessages { get; init; } = 1024;
@@ -96,13 +97,19 @@ public sealed record DeliverySettings
     /// <summary>The most bytes that a receiver holds for all its senders, without one unfinished message of each. Default 64 MiB. At least <see cref="WindowBytes"/>.</summary>
     public long MaxReceiverBytes { get; init; } = 64 << 20;
 
+    /// <summary>The level in the sender's protocol, which has one also for at most once.</summary>
+    internal AckLevel LevelOnWire => Level ?? AckLevel.Delivered;
+
     /// <summary>Checks every value and combination.</summary>
     /// <exception cref="ArgumentException">A value is out of range. The message names the setting and what would be right.</exception>
     public DeliverySettings Validated()
     {
         Require(Guarantee is >= Guarantee.AtMostOnce and <= Guarantee.EffectivelyOnce, $"Guarantee {Guarantee} is unknown: AtMostOnce, AtLeastOnce or EffectivelyOnce");
-        Require(Level is >= AckLevel.Received and <= AckLevel.Processed, $"Level {Level} is unknown: Received, Delivered or Processed");
-        Require(Guarantee is not Guarantee.EffectivelyOnce || Level is AckLevel.Processed, $"EffectivelyOnce needs Level Processed, is {Level}: a message that is acknowledged earlier may be lost with the receiver, or processed twice");
+        Require(Enum.IsDefined(LevelOnWire), $"Level {Level} is unknown: Received, Delivered or Processed");
+        Require(
+            Guarantee is not Guarantee.EffectivelyOnce || Level is AckLevel.Processed,
+            $"EffectivelyOnce needs Level Processed, is {Level?.ToString() ?? "not set"}: "
+            + "a message that is acknowledged earlier may be lost with the receiver, or processed twice");
         Require(Overflow is >= Overflow.Backpressure and <= Overflow.Fail, $"Overflow {Overflow} is unknown: Backpressure, DropNewest or Fail");
         Require(WindowMessages is >= 64 and <= 65_536 && int.IsPow2(WindowMessages), $"WindowMessages must be a power of two from 64 to 65536, is {WindowMessages}");
         Require(MaxMessageBytes > 0, $"MaxMessageBytes must be above 0, is {MaxMessageBytes}");
@@ -120,6 +127,17 @@ public sealed record DeliverySettings
         Require(MaxSenders > 0, $"MaxSenders must be above 0, is {MaxSenders}");
         Require(ForgetAfter > TimeSpan.Zero, "ForgetAfter must be above 0");
         Require(MaxReceiverBytes >= WindowBytes, $"MaxReceiverBytes must be at least WindowBytes ({WindowBytes}), is {MaxReceiverBytes}");
+        return this;
+    }
+
+    /// <summary>As <see cref="Validated"/>, and requires the choice that only a sender makes.</summary>
+    internal DeliverySettings ValidatedForSender()
+    {
+        Validated();
+        Require(
+            Guarantee is not Guarantee.AtLeastOnce || Level is not null,
+            "AtLeastOnce needs a Level: with Processed, a message comes again until the consumer replies to it; "
+            + "with Delivered, it counts once it is in the consumer's mailbox, and is lost if the consumer then throws or stops");
         return this;
     }
 

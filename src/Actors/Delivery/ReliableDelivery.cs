@@ -61,14 +61,14 @@ public sealed class ReliableDelivery
     /// <param name="receiver">The receiver's path, such as <c>akka.tcp://shop@10.0.0.2:4051/user/orders</c> or <c>akka://shop/user/orders</c>. The receiver may
     /// start later.</param>
     /// <param name="codec">Converts the messages. Messages that it does not take are refused.</param>
-    /// <param name="settings">Null for the defaults.</param>
-    /// <exception cref="ArgumentException">A setting is out of range, or the name or the path is not valid.</exception>
+    /// <param name="settings">They need a <see cref="DeliverySettings.Level"/>, unless the guarantee is at most once.</param>
+    /// <exception cref="ArgumentException">A setting is missing or out of range, or the name or the path is not valid.</exception>
     public IActorRef Sender(string origin, string receiver, IPayloadCodec codec, DeliverySettings? settings = null)
     {
         ArgumentNullException.ThrowIfNull(codec);
         if (SystemPeers.Parse(receiver) is null)
             throw new ArgumentException($"delivery: '{receiver}' is not the path of an actor, such as akka.tcp://shop@10.0.0.2:4051/user/orders");
-        var validated = (settings ?? new DeliverySettings()).Validated();
+        var validated = (settings ?? new DeliverySettings()).ValidatedForSender();
         var actor = _system.ActorOf(DeliverySender.Props(new NodeId(origin), receiver, codec, validated, _environment), origin);
         return new SenderRef((IInternalActorRef)actor);
     }

@@ -162,6 +162,11 @@ public sealed record GroupSettings
     /// <summary>The value that the directory records for a group that begins on so many nodes.</summary>
     internal int MinInViewOn(int founders) => HasMinInViewOfOneNode ? Math.Min(2, founders) : MinInView;
 
+    /// <summary>What a directed group needs now. From its third node on, it writes to a single copy only if the settings say so.</summary>
+    /// <param name="first">The value with which the group has begun.</param>
+    /// <param name="nodes">How many nodes belong to the group.</param>
+    internal int MinInViewAfterGrowth(int first, int nodes) => first == 1 && nodes >= 3 ? Math.Min(2, MinInViewOn(nodes)) : first;
+
     /// <summary>How often the primary sends a message to its backups. Default 50 ms; 1 ms to a third of <see cref="ElectionTimeout"/>.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(50);
 

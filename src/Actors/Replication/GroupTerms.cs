@@ -32,6 +32,7 @@ namespace Actors.Replication;
 /// The nodes of a projection at rest poll, and write no beats. The release of a backup can let the replicas note their changes.
 /// </item>
 /// <item>7: a shard refuses a new key without a region. A region can be closed.</item>
+/// <item>8: equal keys of a typed collection find one item. New keys with a time are refused, and so is a range in JSON's order.</item>
 /// </list>
 /// </remarks>
 internal static class GroupLevel
@@ -71,8 +72,9 @@ internal static class GroupLevel
     public const int ProjectionPolls = 6;
     public const int Increments = 6;
     public const int Regions = 7;
+    public const int EqualKeys = 8;
 
-    public const int Newest = Regions;
+    public const int Newest = EqualKeys;
 
     /// <exception cref="InvariantViolation">This program does not know <paramref name="level"/>.</exception>
     public static void Require(int level, int known)

@@ -96,6 +96,13 @@ public readonly record struct GroupReply(Outcome Outcome, ReadOnlyMemory<byte> P
     public GroupReply EnsureSuccess() => Outcome is Outcome.Ok ? this : throw OperationFailedException.OfRequest(Outcome, Error);
 }
 
+/// <summary>The answer to a command or a query that has succeeded.</summary>
+/// <param name="Payload">The state machine's reply.</param>
+/// <param name="Index">The index at which the request was applied or read.</param>
+/// <param name="Age">See <see cref="GroupReply.Age"/>.</param>
+/// <param name="IsLossy">See <see cref="GroupReply.IsLossy"/>.</param>
+public readonly record struct GroupAnswer(ReadOnlyMemory<byte> Payload, long Index, TimeSpan Age, bool IsLossy);
+
 /// <summary>One change that a state machine published.</summary>
 /// <param name="Index">The index of the command that made the change. Several keys that one command changed share it.</param>
 /// <param name="Key">The key that changed.</param>
@@ -110,7 +117,10 @@ public readonly record struct GroupEvent(long Index, ReadOnlyMemory<byte> Key, R
 }
 
 /// <summary>A client of one replicated group. It finds the primary, keeps a session and retries requests. No command is applied twice.</summary>
-/// <remarks>The caller may reuse the memory that it has passed when the call's task or stream has ended, with any result.</remarks>
+/// <remarks>
+/// The calls with <c>Try</c> return a failure as their <see cref="Outcome"/>. <see cref="ReplicationExtensions"/> has those that throw.
+/// The caller may reuse the memory that it has passed when the call's task or stream has ended, with any result.
+/// </remarks>
 public interface IReplicatedGroup
 {
     /// <summary>The group's name.</summary>
@@ -122,13 +132,17 @@ public interface IReplicatedGroup
     /// An idempotency token of 1 to 128 bytes, or empty. When any client has used the token before, the command is not applied again for 24 hours of log time, and gets the first reply.
     /// </param>
     /// <param name="timeout">Counted from now; null for the configured request time-out.</param>
-    Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null);
+    Task<GroupReply> TrySubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null);
 
     /// <summary>Asks a query.</summary>
-    Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null);
+    Task<GroupReply> TryQueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null);
 
     /// <summary>Watches the changes to keys that begin with <paramref name="prefix"/>, as this node applies them. It begins after the index <paramref name="after"/>, or with the present when that is null.</summary>
-    /// <remarks>The stream ends when this node's replica starts again or leaves the group. Then resume after the last change.</remarks>
+    /// <remarks>
+    /// The stream ends only with an exception. When this node's replica starts again or leaves the group, the watch resumes after its last
+    /// change. One that began with the present, and has had no change, throws instead.
+    /// </remarks>
+    /// <exception cref="OperationFailedException">The watch cannot continue, for example because the actor system has ended.</exception>
     /// <exception cref="CompactedException">Changes after <paramref name="after"/> are no longer held. Scan the keys, then watch from the index of the scan.</exception>
     IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation);
 

@@ -138,7 +138,7 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
 
     private async Task<byte[]?> AskForPlaceAsync(GroupId shard, byte query)
     {
-        var reply = await Group(shard).QueryAsync(new[] { query }).ConfigureAwait(false);
+        var reply = await Group(shard).TryQueryAsync(new[] { query }).ConfigureAwait(false);
         return reply.Outcome is not Outcome.Ok ? throw new OperationFailedException(reply.Outcome, reply.Error) : reply.Payload.IsEmpty ? null : reply.Payload.ToArray();
     }
 
@@ -331,11 +331,11 @@ internal sealed class ShardKeyGroup(Keyspace keyspace, byte[] place, byte[] spac
 {
     public GroupId Id => new(keyspace.Name);
 
-    public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
+    public Task<GroupReply> TrySubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
         => keyspace.SendAsync(place, timeout, (group, left) => group.SubmitOwnedAsync(ShardRequest.In(space, command.Span), token, left));
 
-    public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
-        => keyspace.SendAsync(place, timeout, (group, left) => group.QueryAsync(ShardRequest.In(space, query.Span), mode, left));
+    public Task<GroupReply> TryQueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
+        => keyspace.SendAsync(place, timeout, (group, left) => group.TryQueryAsync(ShardRequest.In(space, query.Span), mode, left));
 
     public IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation)
         => keyspace.WatchAsync(space, prefix, after, withPositions: false, cancellation);

@@ -12,7 +12,7 @@ internal sealed class KeyspaceKeys(Keyspace keyspace) : IReplicatedGroup, IHasSh
 {
     public GroupId Id => new(keyspace.Name);
 
-    public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
+    public Task<GroupReply> TrySubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
     {
         var steps = TransactionCodec.IsTransaction(command.Span) ? TransactionCodec.Read(command) : null;
         if (steps is not null && Refusal(steps) is { } refused)
@@ -23,7 +23,7 @@ internal sealed class KeyspaceKeys(Keyspace keyspace) : IReplicatedGroup, IHasSh
 
     public byte[] ShardKeyOf(ReadOnlySpan<byte> key) => (ShardKey.TryGet(key, keyspace.Order.Parts, out var part) ? part : key).ToArray();
 
-    public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
+    public Task<GroupReply> TryQueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
         => mode is ReadMode.Near && keyspace.AskHolder is { } ask && KeyValueCodec.ReadQuery(query.Span) is { Op: KeyValueOp.Get } get && keyspace.NearOf(get.Key) is not null
             ? ask(query.ToArray(), timeout)
             : QueryHereAsync(query, mode, timeout);
@@ -35,11 +35,11 @@ internal sealed class KeyspaceKeys(Keyspace keyspace) : IReplicatedGroup, IHasSh
     {
         var parsed = KeyValueCodec.ReadQuery(query.Span);
         if (parsed.Op is KeyValueOp.Get && mode is ReadMode.Near && keyspace.NearOf(parsed.Key) is { } near)
-            return near.GetAsync(parsed.Key.ToArray(), left => QueryAsync(query, ReadMode.Linearizable, left), timeout);
+            return near.GetAsync(parsed.Key.ToArray(), left => TryQueryAsync(query, ReadMode.Linearizable, left), timeout);
         if (parsed.Op is not KeyValueOp.Scan)
-            return SendAsync(parsed.Key, query, timeout, (group, request, left) => group.QueryAsync(request, mode, left));
+            return SendAsync(parsed.Key, query, timeout, (group, request, left) => group.TryQueryAsync(request, mode, left));
         if (ShardKey.TryGetCommon(parsed.Prefix, keyspace.Order.Parts, out _))
-            return SendAsync(parsed.Prefix, query, timeout, (group, request, left) => group.QueryAsync(request, mode, left));
+            return SendAsync(parsed.Prefix, query, timeout, (group, request, left) => group.TryQueryAsync(request, mode, left));
         if (parsed.After.Length > 0 && !ShardKey.TryGet(parsed.After, keyspace.Order.Parts, out _))
             return Task.FromResult(TooFewParts(parsed.After));
         var range = keyspace.Order.RangeOf(parsed.Prefix);
@@ -86,7 +86,7 @@ internal sealed class KeyspaceKeys(Keyspace keyspace) : IReplicatedGroup, IHasSh
         while (true)
         {
             var query = scan.Encode();
-            var reply = await keyspace.SendAsync(scan.From.ToArray(), timeout, (group, left) => group.QueryAsync(query, mode, left)).ConfigureAwait(false);
+            var reply = await keyspace.SendAsync(scan.From.ToArray(), timeout, (group, left) => group.TryQueryAsync(query, mode, left)).ConfigureAwait(false);
             if (reply.Outcome is not Outcome.Ok)
                 return reply;
             age = reply.Age > age ? reply.Age : age;

@@ -209,6 +209,7 @@ public sealed record KeyspaceSettings
             FirstRevision = FirstRevision,
             Copies = CopiesIn(shard.Home),
             MinInView = Math.Min(group.MinInView, defaults.InitialMembers.Count),       // there may be more copies now than at the beginning
+            HasMinInViewOfOneNode = defaults.InitialMembers.Count == 1 && group.MinInView > 1,
             StateMachine = defaults.StateMachine,
         }).Validated();
     }

@@ -200,7 +200,7 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
         async Task<(RangePage Page, long Revision)> ReadAsync(RangeRead read, TimeSpan? limit)
         {
             var query = read with { MaxBytes = ChunkBytes, Target = target };
-            var reply = Checked(move.Source, await group(move.Source).QueryAsync(query.Encode(), timeout: limit).ConfigureAwait(false));
+            var reply = Checked(move.Source, await group(move.Source).TryQueryAsync(query.Encode(), timeout: limit).ConfigureAwait(false));
             var page = RangePage.Decode(reply.Payload);
             return mustBeEmpty && RangeChunk.Decode(page.Chunk).Pieces.Count > 0 ? throw new RangeNotEmptyException() : (page, reply.Index);
         }
@@ -275,7 +275,7 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
     private async Task<RangeOwner> OwnerOfAsync(GroupId id, TimeSpan? limit = null)
         => (await RangeRead.OwnerAsync(group(id), limit).ConfigureAwait(false)).Owner;
 
-    private async Task<GroupReply> ApplyAsync(GroupId id, RangeStep step, TimeSpan? limit = null) => Checked(id, await group(id).SubmitAsync(step.Encode(), timeout: limit).ConfigureAwait(false));
+    private async Task<GroupReply> ApplyAsync(GroupId id, RangeStep step, TimeSpan? limit = null) => Checked(id, await group(id).TrySubmitAsync(step.Encode(), timeout: limit).ConfigureAwait(false));
 
     private static bool IsDone(in GroupReply reply) => reply.Payload.Span[0] == 1;
 

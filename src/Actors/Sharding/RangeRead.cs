@@ -41,7 +41,7 @@ internal readonly record struct RangeRead(RangeReadKind Kind, long Number, long 
     /// <exception cref="OperationFailedException">The shard did not answer.</exception>
     public static async Task<(RangeOwner Owner, long Index)> OwnerAsync(IReplicatedGroup group, TimeSpan? limit = null)
     {
-        var reply = await group.QueryAsync(new RangeRead(RangeReadKind.Owner, 0, 0, StateCursor.Start).Encode(), timeout: limit).ConfigureAwait(false);
+        var reply = await group.TryQueryAsync(new RangeRead(RangeReadKind.Owner, 0, 0, StateCursor.Start).Encode(), timeout: limit).ConfigureAwait(false);
         return reply.Outcome is Outcome.Ok ? (RangeOwner.Decode(reply.Payload), reply.Index) : throw new OperationFailedException(reply.Outcome, $"{group.Id}: {reply.Error}");
     }
 

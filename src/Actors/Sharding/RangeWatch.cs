@@ -171,9 +171,10 @@ internal sealed class RangeWatch(Keyspace keyspace, PlaceRange range, ReadOnlyMe
             var after = from.ResumeAfter;
             for (; !end.IsCancellationRequested; await Task.Delay(Pause, keyspace.Time, CancellationToken.None).ConfigureAwait(false))
             {
-                // The watch of a group ends when its replica leaves this node.
+                // This watch ends when its replica leaves this node.
                 List<GroupEvent> command = [];
-                await foreach (var change in keyspace.Group(group).WatchWithPositionsAsync(default, after, end).ConfigureAwait(false))
+                var watch = keyspace.Group(group).WatchReplicaAsync(prefix: default, after, withPositions: true, end);
+                await foreach (var change in watch.ConfigureAwait(false))
                 {
                     command.Add(change);
                     if (change.More)

@@ -95,5 +95,5 @@ internal sealed record ShardKeyScan(byte[] From, int Limit)
     }
 
     private Task<GroupReply> SendAsync(Keyspace keyspace) =>
-        keyspace.SendAsync(From, null, (shard, left) => shard.QueryAsync(Encode(), timeout: left));
+        keyspace.SendAsync(From, null, (shard, left) => shard.TryQueryAsync(Encode(), timeout: left));
 }

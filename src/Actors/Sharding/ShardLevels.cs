@@ -23,7 +23,7 @@ internal readonly record struct ShardLevels(int Library, int Machine)
     /// <exception cref="OperationFailedException">The shard does not answer.</exception>
     public static async Task<ShardLevels> OfAsync(IReplicatedGroup shard)
     {
-        var reply = await shard.QueryAsync(new RangeRead(RangeReadKind.Levels, 0, 0, StateCursor.Start).Encode()).ConfigureAwait(false);
+        var reply = await shard.TryQueryAsync(new RangeRead(RangeReadKind.Levels, 0, 0, StateCursor.Start).Encode()).ConfigureAwait(false);
         if (reply.Outcome is Outcome.Failed && shard is GroupHandle released)
             return await DescribeAsync(released).ConfigureAwait(false);
         var reader = new ByteReader(reply.Outcome is Outcome.Ok ? reply.Payload : throw NoAnswer(shard, reply));

@@ -39,9 +39,9 @@ internal sealed class ShardMapTable(IReplicatedGroup maps, string keyspace, int?
     public async Task TryRemoveAsync()
     {
         var keys = new KeyValueClient(maps);
-        var read = await keys.GetAsync(keyspace).ConfigureAwait(false);
+        var read = await keys.TryGetAsync(keyspace).ConfigureAwait(false);
         if (read is { Outcome: Outcome.Ok, Found: true } && ShardMap.Decode(keyspace, read.Value).Generation <= generation)
-            await keys.DeleteAsync(keyspace, Precondition.IfRevision(read.Revision)).ConfigureAwait(false);
+            await keys.TryDeleteAsync(keyspace, Precondition.IfRevision(read.Revision)).ConfigureAwait(false);
     }
 
     /// <summary>See <see cref="ClusterTable.FollowAsync"/>.</summary>

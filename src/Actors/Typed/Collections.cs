@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Actors.Typed;
 
-/// <summary>A dictionary in the replicated state. Keys are compared and ordered by their encoded bytes.</summary>
+/// <summary>A dictionary in the replicated state. Keys are ordered by their encoded bytes.</summary>
 public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TValue> where TKey : notnull
 {
     private readonly TypedCells _cells;
@@ -54,8 +54,13 @@ public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TV
     public void Clear() => _cells.Clear();
 
     /// <summary>The pairs from <paramref name="key"/> on, which need not exist. Earlier pairs are not read.</summary>
-    /// <remarks>For the order of numbers or times, use an <see cref="OrderedKey"/>.</remarks>
-    public IEnumerable<KeyValuePair<TKey, TValue>> From(TKey key) => _cells.From(_cells.EncodeKey(key)).Select(Decode);
+    /// <exception cref="Replication.CommandRejectedException">
+    /// The codec is JSON, and the keys are not of the type <see cref="OrderedKey"/>, <see cref="Guid"/> or <see cref="DateOnly"/>.
+    /// </exception>
+    public IEnumerable<KeyValuePair<TKey, TValue>> From(TKey key) => _cells.AtLeast(key).Select(Decode);
+
+    /// <summary>The next page of an enumeration that has ended at <paramref name="key"/>, which need not exist any more.</summary>
+    public IEnumerable<KeyValuePair<TKey, TValue>> After(TKey key) => _cells.After(key).Select(Decode);
 
     /// <inheritdoc/>
     public IEnumerator<KeyValuePair<TKey, TValue>> GetEnumerator() => _cells.All().Select(Decode).GetEnumerator();
@@ -66,7 +71,7 @@ public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TV
         new(_cells.DecodeKey<TKey>(item.Key), _cells.DecodeValue<TValue>(item.Value));
 }
 
-/// <summary>A set in the replicated state. Items are compared and ordered by their encoded bytes.</summary>
+/// <summary>A set in the replicated state. Items are ordered by their encoded bytes.</summary>
 public sealed class StateSet<T> : IReadOnlyCollection<T> where T : notnull
 {
     private readonly TypedCells _cells;
@@ -89,7 +94,11 @@ public sealed class StateSet<T> : IReadOnlyCollection<T> where T : notnull
     public void Clear() => _cells.Clear();
 
     /// <summary>The items from <paramref name="item"/> on, which need not exist. Earlier items are not read.</summary>
-    public IEnumerable<T> From(T item) => _cells.From(_cells.EncodeKey(item)).Select(each => _cells.DecodeKey<T>(each.Key));
+    /// <inheritdoc cref="StateDictionary{TKey, TValue}.From" path="/exception"/>
+    public IEnumerable<T> From(T item) => _cells.AtLeast(item).Select(each => _cells.DecodeKey<T>(each.Key));
+
+    /// <summary>The next page of an enumeration that has ended at <paramref name="item"/>, which need not exist any more.</summary>
+    public IEnumerable<T> After(T item) => _cells.After(item).Select(each => _cells.DecodeKey<T>(each.Key));
 
     /// <inheritdoc/>
     public IEnumerator<T> GetEnumerator() => _cells.All().Select(item => _cells.DecodeKey<T>(item.Key)).GetEnumerator();

@@ -36,7 +36,7 @@ internal sealed class EffectRunner(IReplicatedGroup group, TimeProvider time, Ti
         while (!_isStopped)
         {
             _woken = new TaskCompletionSource();
-            if (await group.QueryAsync(EffectOutbox.PeekQuery).ConfigureAwait(false) is { Payload.IsEmpty: false } reply)
+            if (await group.TryQueryAsync(EffectOutbox.PeekQuery).ConfigureAwait(false) is { Payload.IsEmpty: false } reply)
             {
                 var first = EffectAttempt.Decode(reply.Payload);
                 if (first != seen)
@@ -64,7 +64,7 @@ internal sealed class EffectRunner(IReplicatedGroup group, TimeProvider time, Ti
         do
         {
             var sentAt = time.GetTimestamp();
-            var reply = await group.SubmitAsync(EffectOutbox.ClaimCommand(seen)).ConfigureAwait(false);
+            var reply = await group.TrySubmitAsync(EffectOutbox.ClaimCommand(seen)).ConfigureAwait(false);
             if (reply.Outcome.IsDecided())
                 return reply.Payload.IsEmpty ? null : new ClaimedEffect(seen.Number, reply.Payload[1..], sentAt);
             await Task.Delay(Pause, time).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -17,10 +18,14 @@ internal sealed class LosslessJson(JsonSerializerOptions options, int level, IRe
 {
     private readonly JsonSerializerOptions _writing = level >= GroupLevel.WholeValues ? DerivedValues.Checking(options) : options;
 
+    private readonly JsonWriterOptions _bounded = EncodingLimit.WriterOptionsOf(options);
+
     private readonly JsonSerializerOptions _reading = new(options)
     {
         TypeInfoResolver = (options.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(AddSetters),
     };
+
+    private readonly ConcurrentDictionary<Type, AmbiguousParts> _ambiguousParts = [];
 
     public ValueShapes Shapes => field ??= new ValueShapes(_reading, new StateFields(derived ?? []));
 
@@ -30,6 +35,8 @@ internal sealed class LosslessJson(JsonSerializerOptions options, int level, IRe
 
     /// <summary>The codec to use in place of <paramref name="codec"/>, which is null for the default.</summary>
     public static IValueCodec For(IValueCodec? codec) => (codec ??= JsonCodec.Default) is JsonCodec json ? json.Lossless : codec;
+
+    public AmbiguousParts AmbiguousIn(Type key) => _ambiguousParts.GetOrAdd(key, KeyForms.AmbiguousIn, Shapes);
 
     /// <exception cref="CommandRejectedException">A property would be missing or have another value when it is read.</exception>
     public byte[] Encode<T>(T value)
@@ -46,7 +53,9 @@ internal sealed class LosslessJson(JsonSerializerOptions options, int level, IRe
 
     /// <summary>Writes a value without reading it back. Call <see cref="Check"/> next.</summary>
     /// <exception cref="CommandRejectedException">See <see cref="DerivedValues"/>.</exception>
-    public byte[] EncodeUnchecked<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, _writing);
+    /// <exception cref="EncodingLimitException">The caller has set a limit, and the value is over it.</exception>
+    public byte[] EncodeUnchecked<T>(T value) =>
+        EncodingLimit.IsSet ? EncodingLimit.Write(value, _writing, _bounded) : JsonSerializer.SerializeToUtf8Bytes(value, _writing);
 
     /// <summary>Reads the bytes of a value back, and compares the objects. So it also finds the state that was never written.</summary>
     public Finding[] Check<T>(T value, byte[] bytes)

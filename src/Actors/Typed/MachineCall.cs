@@ -40,11 +40,16 @@ internal sealed class MachineCall(IValueCodec codec) : ICallState
     /// <summary>The application's only way to the state.</summary>
     public GuardedCall Guarded => field ??= new GuardedCall(this);
 
+    public bool IsQuery => _context is null;
+
     /// <summary>False for a message, a return or a timer.</summary>
     public bool IsOfClient { get; private set; }
 
     /// <summary>True for an event that a rebuild repeats without its messages and effects.</summary>
     public bool IsReplay { get; set; }
+
+    /// <summary>The projection whose read model this is; null for any other state machine. Only queries depend on it.</summary>
+    public string? Projection { get; set; }
 
     public static CommandRejectedException NoCommand() => new("a query cannot change the state or use the context: submit it as a command");
 

@@ -42,6 +42,9 @@ internal enum ProjectStep : byte
     /// <summary>A flag for a replay, and then parts, each with an offset and a block of commands. The reply counts the parts.</summary>
     /// <remarks>The leader may cut it after any part. It needs <see cref="GroupLevel.DivisibleBatches"/>.</remarks>
     CommitParts = 7,
+
+    /// <summary>A query for the <see cref="CatchUpMark"/>. It needs no fence, and is never a command.</summary>
+    HasCaughtUp = 8,
 }
 
 /// <summary>The offsets of projections, in the state that their events change.</summary>

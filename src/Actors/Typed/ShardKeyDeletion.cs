@@ -23,7 +23,7 @@ public sealed record ShardKeyDeletion(long Messages, long Effects, long Channels
         for (var cursor = ReadOnlyMemory<byte>.Empty; ;)
         {
             byte[] request = [(byte)TypedRequest.DeleteShardKey, forgetsSenders ? (byte)1 : (byte)0, .. cursor.Span];
-            var reply = await shardKey.SubmitAsync(request).ConfigureAwait(false);
+            var reply = await shardKey.TrySubmitAsync(request).ConfigureAwait(false);
             if (reply.Outcome is not Outcome.Ok)
                 throw FailureOf(shardKey, reply, isFirstStep: cursor.IsEmpty);
 

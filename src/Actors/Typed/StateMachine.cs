@@ -74,8 +74,12 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
     public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply)
     {
         Call.Begin(state, null);
+        if (Call.Projection is { } projection && query is [(byte)TypedRequest.Query or (byte)TypedRequest.Command, ..])
+            CatchUpMark.RequireCaughtUp(Call, projection);
         if (query is [(byte)TypedRequest.Inspect, ..])
             reply.Write(new InspectionReader(Call, ((IHasBacklog)this).Rows!).Answer(InspectionQuery.Decode(query)));
+        else if (query is [(byte)TypedRequest.Project, (byte)ProjectStep.HasCaughtUp, .. var slice])
+            reply.Write(CatchUpMark.Answer(Call, slice.ToArray()));
         else
             reply.Write(query is [(byte)TypedRequest.Query, ..] ? AnswerQuery(query) : Answer(query));
     }

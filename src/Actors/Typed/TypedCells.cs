@@ -24,24 +24,63 @@ internal sealed class TypedCells : Cells
     // Later levels accept a set in any order, but a key must always have the same bytes.
     private IValueCodec KeyCodec => Running.CodecAt(Math.Min(_call.State.LibraryLevel, GroupLevel.WholeValues));
 
-    /// <summary>Encodes a key for a look-up or a change. A changed encoding would only miss, so stored keys are sampled here.</summary>
+    // A query changes nothing, so it need not wait for the level.
+    private bool ComparesKeys => Running.IsQuery || _call.State.LibraryLevel >= GroupLevel.EqualKeys;
+
+    /// <summary>The bytes of an equal stored key, or else those of the key itself.</summary>
+    /// <remarks>A changed encoding would only miss, so stored keys are sampled here.</remarks>
     public byte[] EncodeKey<TKey>(TKey key)
     {
         using var access = Enter();
         if (access.IsLate)
             return [];
         Running.Checks.CheckKeys<TKey>(Running, _name, this);
-        return EncodeKeyUnchecked(key);
+        var bytes = EncodeKeyUnchecked(key);
+        var ambiguous = AmbiguousIn<TKey>();
+        if (ambiguous is AmbiguousParts.None || Get(bytes) is not null)
+            return bytes;
+        var stored = KeyForms.FindByNumbers(this, bytes);
+        if (stored is null && ambiguous.HasFlag(AmbiguousParts.Times))
+            stored = FindByEquals(key);
+        return stored ?? bytes;
     }
 
     /// <summary>Keys that lose their data would share one item. A key that cannot be read still serves look-ups.</summary>
+    /// <exception cref="CommandRejectedException">The key loses data, or is new and has a time.</exception>
     public byte[] EncodeStoredKey<TKey>(TKey key)
     {
         using var access = Enter();
         var bytes = EncodeKey(key);
-        var needsNoCheck = access.IsLate || typeof(TKey) == typeof(OrderedKey);
-        return needsNoCheck ? bytes : new StoringCodec(Running, _name, Severity.Loss).Checked(key, bytes);
+        if (access.IsLate || typeof(TKey) == typeof(OrderedKey))
+            return bytes;
+        var ambiguous = AmbiguousIn<TKey>();
+        if (ambiguous.HasFlag(AmbiguousParts.Times) && Get(bytes) is null)
+        {
+            throw new CommandRejectedException(
+                $"collection '{_name}' takes no new key of the type {typeof(TKey).Name}, because equal times can differ in JSON: "
+                + "use a collection with keys such as OrderedKey.Of(time)");
+        }
+
+        var ownBytes = ambiguous is AmbiguousParts.None ? bytes : EncodeKeyUnchecked(key);
+        new StoringCodec(Running, _name, Severity.Loss).Checked(key, ownBytes);
+        return bytes;
     }
+
+    /// <summary>The items whose keys are at least <paramref name="key"/>.</summary>
+    /// <exception cref="CommandRejectedException">The order of the keys' JSON is not that of their values.</exception>
+    public IEnumerable<(byte[] Key, byte[] Value)> AtLeast<TKey>(TKey key)
+    {
+        using var access = Enter();
+        var sortsByValue = typeof(TKey) == typeof(OrderedKey) || typeof(TKey) == typeof(Guid) || typeof(TKey) == typeof(DateOnly);
+        if (access.IsLate || sortsByValue || !ComparesKeys || Running.ClientCodec is not LosslessJson)
+            return From(EncodeKey(key));
+        throw new CommandRejectedException(
+            $"From would miss items of collection '{_name}', because keys of the type {typeof(TKey).Name} are in the order of their JSON: "
+            + "use keys of the type OrderedKey, or After to read the next page");
+    }
+
+    /// <summary>The items that an enumeration has after <paramref name="key"/>.</summary>
+    public IEnumerable<(byte[] Key, byte[] Value)> After<TKey>(TKey key) => From([.. EncodeKey(key), 0]);
 
     public byte[] EncodeKeyUnchecked<TKey>(TKey key) =>
         typeof(TKey) == typeof(OrderedKey) ? ((OrderedKey)(object)key!).ToBytes() : KeyCodec.Encode(key);
@@ -60,4 +99,11 @@ internal sealed class TypedCells : Cells
         using var access = Enter();
         return access.IsLate ? default! : Running.Checks.DecodeValue<T>(Running, _name, bytes);
     }
+
+    private AmbiguousParts AmbiguousIn<TKey>() =>
+        ComparesKeys && Running.ClientCodec is LosslessJson json ? json.AmbiguousIn(typeof(TKey)) : AmbiguousParts.None;
+
+    // A time has too many forms to try them. Only a collection from an earlier level has such keys, and it cannot grow.
+    private byte[]? FindByEquals<TKey>(TKey key) =>
+        All().Select(item => item.Key).FirstOrDefault(stored => EqualityComparer<TKey>.Default.Equals(DecodeKey<TKey>(stored), key));
 }

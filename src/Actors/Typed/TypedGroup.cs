@@ -21,7 +21,7 @@ public class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueCodec? c
     public async Task<TReply> SubmitAsync(TCommand command, string? token = null, TimeSpan? timeout = null)
     {
         var tokenBytes = Encoding.UTF8.GetBytes(token ?? "");
-        var reply = await group.SubmitAsync(Encode(command), tokenBytes, timeout).ConfigureAwait(false);
+        var reply = await group.TrySubmitAsync(Encode(command), tokenBytes, timeout).ConfigureAwait(false);
         if (reply.Outcome is Outcome.TokenReused)
             reply = await FindFirstReplyAsync(command, tokenBytes, timeout).ConfigureAwait(false) ?? reply;
         return Decode<TReply>(reply, reply.NotApplied ? "the command was not applied"
@@ -31,7 +31,7 @@ public class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueCodec? c
     /// <summary>Answers a command that changes nothing, without an entry in the log.</summary>
     /// <exception cref="OperationFailedException">There is no reply.</exception>
     public async Task<TReply> QueryAsync(TCommand query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
-        => Decode<TReply>(await group.QueryAsync(Encode(query), mode, timeout).ConfigureAwait(false), "the query failed");
+        => Decode<TReply>(await group.TryQueryAsync(Encode(query), mode, timeout).ConfigureAwait(false), "the query failed");
 
     /// <inheritdoc cref="SubmitAsync(TCommand, string?, TimeSpan?)"/>
     [OverloadResolutionPriority(-1)]
@@ -51,7 +51,7 @@ public class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueCodec? c
         ArgumentNullException.ThrowIfNull(query);
         var verdict = $"the query {query.GetType().Name} failed";
         var request = Encode(query, QueryKind.Encode, verdict);
-        return Decode<TAnswer>(await group.QueryAsync(request, mode, timeout).ConfigureAwait(false), verdict);
+        return Decode<TAnswer>(await group.TryQueryAsync(request, mode, timeout).ConfigureAwait(false), verdict);
     }
 
     /// <inheritdoc cref="QueryAsync{TAnswer}(IQuery{TAnswer}, ReadMode, TimeSpan?)"/>
@@ -69,7 +69,7 @@ public class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueCodec? c
         foreach (var form in EarlierForms.Of(command, _codec))
         {
             byte[] request = [(byte)TypedRequest.Command, .. form];
-            var reply = await group.SubmitAsync(request, token, timeout).ConfigureAwait(false);
+            var reply = await group.TrySubmitAsync(request, token, timeout).ConfigureAwait(false);
 
             // The token is known, so an attempt that does not get through must not say "not applied".
             if (reply.Outcome is not Outcome.TokenReused)
@@ -86,7 +86,12 @@ public class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueCodec? c
     {
         try
         {
-            return encode(value, _codec);
+            using (new EncodingLimit(GroupSettings.MaxCommandBytesLimit))
+                return encode(value, _codec);
+        }
+        catch (EncodingLimitException e)
+        {
+            throw new OperationFailedException(Outcome.TooLarge, $"group '{group.Id}': {verdict}: {e.Message}");
         }
         catch (CommandRejectedException e)
         {

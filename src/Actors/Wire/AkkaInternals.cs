@@ -84,6 +84,10 @@ internal static class AkkaInternals
         public const string RoleReplicator = "Replicator";
         public const string Replicator = "replicator";
 
+        /// <summary>The beginnings of their persistence ids. With others, a rebuild would stop for their deleted events.</summary>
+        public const string ShardIdPrefix = "/sharding/";
+        public const string CoordinatorIdPrefix = "/system/sharding/";
+
         public static readonly AkkaUse Use = new AkkaUse(Speed, "the health check of entities may blame a member wrongly")
             .WithTexts(Sharding, Coordinator, RoleReplicator, Replicator);
     }

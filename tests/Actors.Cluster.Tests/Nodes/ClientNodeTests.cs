@@ -36,7 +36,7 @@ public sealed class ClientNodeTests(ITestOutputHelper output)
         var events = PersistenceQuery.Get(second.System).ReadJournalFor<ReplicatedReadJournal>(ReplicatedReadJournal.Identifier)
             .EventsByPersistenceId("cart-ann", 0, long.MaxValue).Take(2).RunWith(Sink.Seq<EventEnvelope>(), second.System.Materializer());
         foreach (var map in maps)
-            Assert.Equal("", (await map.PutAsync("k"u8.ToArray(), "v"u8.ToArray())).Error);
+            Assert.Equal("", (await map.TryPutAsync("k"u8.ToArray(), "v"u8.ToArray())).Error);
         Assert.Equal("tea", await first.AddAsync("ann", "tea"));
         Assert.True(await LeaseOf(first, "first").Acquire());
         Assert.Contains("majority", (await nodes[1].Http.SendAsync(HttpMethod.Get, "/v1/groups")).Body, StringComparison.Ordinal);
@@ -49,7 +49,7 @@ public sealed class ClientNodeTests(ITestOutputHelper output)
         Assert.Equal([new Cart.Added("tea"), new Cart.Added("milk")], (await events.WaitAsync(Patience)).Select(each => each.Event));
         Assert.Equal("k", Encoding.UTF8.GetString((await watched.WaitAsync(Patience)).Change.Key.Span));
         foreach (var map in maps)
-            Assert.Equal("v", Encoding.UTF8.GetString((await map.GetAsync("k"u8.ToArray())).Value.Span));
+            Assert.Equal("v", Encoding.UTF8.GetString((await map.TryGetAsync("k"u8.ToArray())).Value.Span));
         _ = first.Group("legder");
         await first.AwaitHealthAsync(HealthStatus.Degraded, "the cluster has no group 'legder'");
     });
@@ -73,7 +73,7 @@ public sealed class ClientNodeTests(ITestOutputHelper output)
         Task VisitAsync(int count) => Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (_, _) =>
         {
             await using var client = await ClientApplication.StartAsync(cluster.ClientSettings);
-            Assert.Equal("", (await client.Group("default").IncrementAsync("visits"u8.ToArray())).Error);
+            Assert.Equal("", (await client.Group("default").TryIncrementAsync("visits"u8.ToArray())).Error);
         });
     });
 

@@ -46,7 +46,8 @@ public sealed class ProjectionCommandTests(ITestOutputHelper output)
 
         Items["wrong"] = true;
         await RunAsync("rebuild", "items").FailsInOneLineAsync(2, "add --yes");
-        await RunAsync("rebuild", "items", "--yes").SucceedsAsync();
+        await RunAsync("rebuild", "items", "--yes").FailsInOneLineAsync(1, "--with-messages");
+        await RunAsync("rebuild", "items", "--yes", "--with-messages").SucceedsAsync();
         await RealCluster.UntilAsync("it is rebuilt", () => Items.Keys.Order().SequenceEqual(["glass", "milk", "tea"]));
 
         Task<CommandResult> RunAsync(params string[] arguments) => nodes[1].CommandAsync(["projections", .. arguments]);

@@ -61,7 +61,7 @@ public sealed class ReplacedMachinesTests(ITestOutputHelper output) : IDisposabl
         for (var step = 1L; !until.IsCompleted; step++)
         {
             var key = "steps"u8.ToArray();
-            var sums = await Task.WhenAll(client.Keyspace("orders").IncrementAsync(key), client.Group("ledger").IncrementAsync(key));
+            var sums = await Task.WhenAll(client.Keyspace("orders").TryIncrementAsync(key), client.Group("ledger").TryIncrementAsync(key));
             Assert.All(sums, sum => Assert.Equal(("", step), (sum.Error, sum.Number)));
             Assert.Equal(step, (await client.AddAsync("steps", "step")).Split(' ').Length);
             await Task.Delay(2 * Pause);

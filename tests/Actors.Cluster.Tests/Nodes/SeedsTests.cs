@@ -118,8 +118,8 @@ public sealed class SeedsTests(ITestOutputHelper output)
             {
                 foreach (var client in clients)
                 {
-                    Assert.Equal(Outcome.Ok, (await client.PutAsync("step", $"{step}")).Outcome);
-                    Assert.Equal($"{step}", (await client.GetAsync("step")).Value.ToText());
+                    Assert.Equal(Outcome.Ok, (await client.TryPutAsync("step", $"{step}")).Outcome);
+                    Assert.Equal($"{step}", (await client.TryGetAsync("step")).Value.ToText());
                 }
 
                 await Task.Delay(50);
@@ -127,7 +127,7 @@ public sealed class SeedsTests(ITestOutputHelper output)
 
             await moved;
             using var limit = new CancellationTokenSource(Limit);
-            var written = await clients[0].PutAsync("watched", "x");
+            var written = await clients[0].TryPutAsync("watched", "x");
             Assert.Equal(
                 "x", (await clients[0].WatchAsync("watched"u8.ToArray(), written.Revision - 1, limit.Token).FirstAsync()).Value.ToText());
         });

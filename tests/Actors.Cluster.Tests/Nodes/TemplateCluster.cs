@@ -166,7 +166,7 @@ internal sealed class TemplateCluster(string settings) : IDisposable
     {
         var own = $"""
             cluster = shop, node = n{node}, data-directory = n{node}, initial-nodes = [n1, n2, n3]
-            address = "127.0.0.1:{PortOf(node)}", http.port = {PortOf(node) + 1}
+            address = "127.0.0.1:{PortOf(node)}", http.port = {PortOf(node) + 1}, insecure = on
             """;
         if (ClientNodes.Contains(node))
             own = $"cluster = shop, address = \"127.0.0.1:{PortOf(node)}\"";

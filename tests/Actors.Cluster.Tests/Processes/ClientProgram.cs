@@ -34,7 +34,7 @@ internal static class ClientProgram
 
     private static async Task ReadAsync(KeyValueClient group)
     {
-        if ((await group.GetAsync(Encoding.UTF8.GetBytes("key"))).Outcome is Outcome.Ok)
+        if ((await group.TryGetAsync(Encoding.UTF8.GetBytes("key"))).Outcome is Outcome.Ok)
             Console.WriteLine(Served);
     }
 }

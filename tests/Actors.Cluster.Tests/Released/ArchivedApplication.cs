@@ -33,7 +33,7 @@ internal class ArchivedApplication : IDisposable
             var file = Path.Combine(folder, $"{name}.conf");
             File.WriteAllText(file, $$"""
                 actors {
-                  node = {{name}}, address = "127.0.0.1:{{ports[i]}}", http.port = {{apiPorts[i]}}
+                  node = {{name}}, address = "127.0.0.1:{{ports[i]}}", http.port = {{apiPorts[i]}}, insecure = on
                   seeds = {{JsonSerializer.Serialize(ports.Select(port => $"127.0.0.1:{port}"))}}
                   initial-nodes = {{JsonSerializer.Serialize(names)}}
                   data-directory = {{data}}/{{name}}, backup.to = {{data}}/backups

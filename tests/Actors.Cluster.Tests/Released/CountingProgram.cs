@@ -80,13 +80,14 @@ internal static class CountingProgram
         for (var step = await ReadAsync() + 1; ; step++)
         {
             var token = Encoding.UTF8.GetBytes($"{key}-{step}");
-            Require(step, (await AnswerAsync(group, () => client.IncrementAsync(key, 1, token))).Number, $"a write to {group}");
+            Require(step, (await AnswerAsync(group, () => client.TryIncrementAsync(key, 1, token))).Number, $"a write to {group}");
             Console.WriteLine($"step {step} of {group}.");
             await Task.Delay(Pause);
             Require(step, await ReadAsync(), $"a read of {group}");
         }
 
-        async Task<long> ReadAsync() => await AnswerAsync(group, () => client.GetAsync(key)) is { Found: true } got ? Number(got.Value) : 0;
+        async Task<long> ReadAsync() =>
+            await AnswerAsync(group, () => client.TryGetAsync(key)) is { Found: true } got ? Number(got.Value) : 0;
     }
 
     private static async Task WatchAsync(KeyValueClient client, string key)
@@ -115,6 +116,13 @@ internal static class CountingProgram
             await Task.Delay(Pause);
         }
     }
+
+#if RELEASED
+    private static Task<IncrementResult> TryIncrementAsync(this KeyValueClient client, string key, long delta, byte[] token) =>
+        client.IncrementAsync(key, delta, token);
+
+    private static Task<GetResult> TryGetAsync(this KeyValueClient client, string key) => client.GetAsync(key);
+#endif
 
     private static long Number(ReadOnlyMemory<byte> value) => long.Parse(value.Span, CultureInfo.InvariantCulture);
 

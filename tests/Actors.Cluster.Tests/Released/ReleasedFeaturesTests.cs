@@ -95,7 +95,8 @@ public sealed class ReleasedFeaturesTests(ITestOutputHelper output) : IDisposabl
         var keys = (await ReadAsync(edges.Up, "/v1/signing-keys"))["keys"]!.AsArray();
         Assert.Equal(Texts(expected["signing keys"]), keys.Select(key => (string)key!["id"]!));
 
-        Assert.Equal("/kept of make", await edges.GetAsync(1, "http://www.shop.test/kept"));
+        // The stored copy lacks "public", so it may have been made for one user.
+        Assert.Equal("/kept is new", await edges.GetAsync(1, "http://www.shop.test/kept"));
         Assert.Equal("/invalidated is new", await edges.GetAsync(1, "http://www.shop.test/invalidated"));
         Assert.Equal("403", await edges.GetAsync(1, "http://www.shop.test/private/report"));
     }

@@ -83,8 +83,13 @@ public sealed class ReleasedShopTests(ReleasedShopBuild build, ITestOutputHelper
         Assert.DoesNotContain(await shop.SlicesAsync("deposits", "hasMissedEvents"), missed => (bool?)missed is true);
 
         // A rebuild begins where StartFrom.Now began.
-        await shop.PostAsync("projections/recent/rebuild");
-        await BecomesAsync("""{ "ann": 54000, "bob": 320 }""", () => shop.CollectionsAsync("groups/recent"));
+        await shop.PostAsync("projections/recent/rebuild?with-messages=true");
+        await BecomesAsync("""{ "ann": 54000, "bob": 320 }""", async () =>
+        {
+            if ((await shop.SlicesAsync("recent", "error")).Any(error => $"{error}".Contains("accept-gap", StringComparison.Ordinal)))
+                await shop.PostAsync("projections/recent/accept-gap");
+            return await shop.CollectionsAsync("groups/recent");
+        });
 
         for (var cart = 0; cart < 6; cart++)
             await shop.WebAsync("PUT", $"carts/{cart}/plums");

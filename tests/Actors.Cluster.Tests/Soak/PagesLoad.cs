@@ -24,7 +24,7 @@ internal sealed class PagesLoad : Load
 
     public static async Task<PagesLoad> StartAsync(Deployment machines, ChangingSite site)
     {
-        var settings = $"""origin = "{site.Origin}", hosts = [{ChangingSite.Host}], shield = eu, when-cut-off = ask""";
+        var settings = $"""origin = "{site.Origin}", hosts = [{ChangingSite.Host}], default-time = 1 d, shield = eu, when-cut-off = ask""";
         await Patiently.AskAsync(machines.Nodes[0].Http, HttpMethod.Post, "/v1/distributions", settings, ("Idempotency-Key", "site"));
         return new PagesLoad(machines, site);
     }

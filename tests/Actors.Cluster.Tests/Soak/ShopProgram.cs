@@ -58,7 +58,8 @@ internal static class ShopProgram
         shop.MapPost("/carts/{id}/{item}", (IRequiredActor<Cart> carts, string id, string item) => AskAsync(carts, new Cart.Add(id, item)));
         shop.MapPut(Faults.BallastPath, async (IReplication replication) =>
         {
-            await new KeyValueClient(replication.Group(new GroupId("default"))).PutAsync("ballast"u8.ToArray(), new byte[Faults.BallastBytes]);
+            await new KeyValueClient(replication.Group(new GroupId("default")))
+                .TryPutAsync("ballast"u8.ToArray(), new byte[Faults.BallastBytes]);
         });
         await await Task.WhenAny(shop.RunAsync($"http://{hosts[node]}:{Machine.HttpPort}"), Task.Run(Console.In.ReadToEnd));      // the input ends with the run
     }

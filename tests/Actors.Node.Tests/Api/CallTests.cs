@@ -37,7 +37,7 @@ public sealed class CallTests
     {
         var map = new KeyValueClient(new AppliedGroup(new KeyValueMachine()));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => map.PutAsync("k", "v", new CancellationToken(true)));
-        Assert.False((await map.GetAsync("k", CancellationToken.None)).EnsureSuccess().Found);
+        Assert.False((await map.GetAsync("k", CancellationToken.None)).Found);
     }
 
     [Fact, Gate]
@@ -72,15 +72,15 @@ public sealed class CallTests
     public async Task EnsureSuccess_throws_for_a_failed_request_and_for_a_failed_condition()
     {
         var map = new KeyValueClient(new AppliedGroup(new KeyValueMachine()));
-        var revision = (await map.PutAsync("k", "v")).EnsureSuccess().Revision;
-        var taken = await map.PutAsync("k", "w", Precondition.IfMissing);
-        var large = await map.PutAsync(new string('k', 2000), "v");
+        var revision = (await map.TryPutAsync("k", "v")).EnsureSuccess().Revision;
+        var taken = await map.TryPutAsync("k", "w", Precondition.IfMissing);
+        var large = await map.TryPutAsync(new string('k', 2000), "v");
 
         Assert.Equal(
             $"the request failed (Failed): its condition does not hold, and the key has revision {revision}",
             Failure(taken.EnsureSuccess).Message);
         Assert.Equal(Outcome.TooLarge, Failure(large.EnsureSuccess).Outcome);
-        Assert.False((await map.DeleteAsync("missing")).EnsureSuccess().Changed);
+        Assert.False((await map.TryDeleteAsync("missing")).EnsureSuccess().Changed);
     }
 
     [Fact]
@@ -91,6 +91,31 @@ public sealed class CallTests
         Assert.False(Failure(() => (GroupCreation.Unknown, "no answer").EnsureSuccess()).NotApplied);
         Assert.True(Failure(() => (BroadcastResult.Overloaded, default(MessageId)).EnsureSuccess()).NotApplied);
         Assert.True(Failure(() => (GroupCreation.Exists, "it exists").EnsureSuccess()).NotApplied);
+    }
+
+    [Fact]
+    public async Task A_refused_broadcast_throws()
+    {
+        var group = new OutsideGroup(new BroadcastSettings { Id = new("news"), Members = [new("n1")] }, self: new("n2"));
+
+        var failure = await Assert.ThrowsAsync<OperationFailedException>(() => group.BroadcastAsync(new byte[1]));
+
+        Assert.Equal(Outcome.Unavailable, failure.Outcome);
+    }
+
+    [Theory]
+    [InlineData("exists", Outcome.Failed)]
+    [InlineData("unavailable", Outcome.Unavailable)]
+    [InlineData("unknown", Outcome.Unknown)]
+    public async Task A_failed_creation_throws_and_one_that_waits_for_a_node_does_not(string result, Outcome expected)
+    {
+        var catalog = new NodeTests.FakeCatalog();
+        var settings = new Dictionary<string, string>();
+
+        var failure = await Assert.ThrowsAsync<OperationFailedException>(() => catalog.CreateAsync(result, settings));
+
+        Assert.Equal(expected, failure.Outcome);
+        Assert.Equal(GroupCreation.Waiting, await catalog.CreateAsync("waiting", settings));
     }
 
     private static OperationFailedException Failure(Func<object> check) => Assert.Throws<OperationFailedException>(check);

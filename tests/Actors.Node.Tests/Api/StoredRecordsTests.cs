@@ -85,7 +85,7 @@ public sealed class StoredRecordsTests
         await ChangeAsync(new(ControlOperation.Set, "site.test") { Revision = created.Revision, Edition = edition, FirstEdges = ["e1"] });
         await ChangeAsync(new(ControlOperation.Invalidate, "site.test") { Targets = ["/page"] });
         await ChangeAsync(new(ControlOperation.AddKey) { Key = new SigningKey("key", "group", "PEM") });
-        await group.SubmitAsync(Json.Write(new ControlRequest(ControlOperation.Draw, "origin.test") { Draw = new Draw(1, 2, 3, 4, new DateOnly(2027, 1, 2), 5, 6) }));
+        await group.TrySubmitAsync(Json.Write(new ControlRequest(ControlOperation.Draw, "origin.test") { Draw = new Draw(1, 2, 3, 4, new DateOnly(2027, 1, 2), 5, 6) }));
 
         Require("StoredControlRecords",
         [
@@ -94,7 +94,7 @@ public sealed class StoredRecordsTests
             .. group.State.Select(pair => $"state: {Encoding.UTF8.GetString(pair.Key)} = {Encoding.UTF8.GetString(pair.Value)}"),
         ]);
 
-        async Task<Change> ChangeAsync(ControlRequest request) => Json.Read<Change>((await group.SubmitAsync(Json.Write(request))).Payload.Span);
+        async Task<Change> ChangeAsync(ControlRequest request) => Json.Read<Change>((await group.TrySubmitAsync(Json.Write(request))).Payload.Span);
     }
 
     [Fact]

@@ -36,7 +36,7 @@ public sealed class BroadcastHostingTests : IDisposable
         var broadcast = host.Services.GetRequiredService<IBroadcast>();
 
         IBroadcastGroup orders = broadcast.Group(new GroupId("orders"));
-        var (result, id) = await orders.BroadcastAsync("hello"u8.ToArray());
+        var (result, id) = await orders.TryBroadcastAsync("hello"u8.ToArray());
 
         Assert.Equal(BroadcastResult.Delivered, result);
         await foreach (var message in orders.ListenAsync(after: 0))
@@ -45,7 +45,8 @@ public sealed class BroadcastHostingTests : IDisposable
             break;
         }
 
-        Assert.Equal(BroadcastResult.TooLong, (await orders.BroadcastAsync(new byte[BroadcastSettings.MaxMessageBytesLimit + 1])).Result);
+        Assert.Equal(
+            BroadcastResult.TooLong, (await orders.TryBroadcastAsync(new byte[BroadcastSettings.MaxMessageBytesLimit + 1])).Result);
         Assert.Equal("no broadcast group 'news' is configured on n1; there are: orders", Assert.Throws<KeyNotFoundException>(() => broadcast.Group(new GroupId("news"))).Message);
         await Assert.ThrowsAsync<NotKeptException>(async () => await orders.ListenAsync(after: 5).GetAsyncEnumerator().MoveNextAsync());
         await host.StopAsync();
@@ -56,11 +57,11 @@ public sealed class BroadcastHostingTests : IDisposable
     {
         using var host = await StartOrdersAsync(Ports.Free(), UniformTotal);
         var orders = host.Services.GetRequiredService<IBroadcast>().Group(new GroupId("orders"));
-        await orders.BroadcastAsync("first"u8.ToArray());
+        await orders.TryBroadcastAsync("first"u8.ToArray());
         await using var slow = orders.ListenAsync(after: 0).GetAsyncEnumerator();
         await slow.MoveNextAsync();
         for (var i = 0; i <= orders.Settings.DeliveredKept; i++)
-            await orders.BroadcastAsync("more"u8.ToArray());
+            await orders.TryBroadcastAsync("more"u8.ToArray());
 
         long heard = 0;
         var error = await Assert.ThrowsAsync<NotKeptException>(async () =>
@@ -83,7 +84,7 @@ public sealed class BroadcastHostingTests : IDisposable
             using var host = await StartOrdersAsync(port, new BroadcastSpec(Reliability.UniformReliable, Ordering.Total, FaultModel.CrashRecovery, orderedBy: Orderer.Log));
             var orders = host.Services.GetRequiredService<IBroadcast>().Group(new GroupId("orders"));
 
-            await orders.BroadcastAsync(Encoding.UTF8.GetBytes($"of life {life}"));
+            await orders.TryBroadcastAsync(Encoding.UTF8.GetBytes($"of life {life}"));
 
             var texts = new List<string>();
             await foreach (var message in orders.ListenAsync(after: 0))
@@ -156,7 +157,7 @@ public sealed class BroadcastHostingTests : IDisposable
 
         var news = host.Services.GetRequiredService<IBroadcast>().Group(new GroupId("news"));
 
-        Assert.Equal(BroadcastResult.NotAMember, (await news.BroadcastAsync("hello"u8.ToArray())).Result);
+        Assert.Equal(BroadcastResult.NotAMember, (await news.TryBroadcastAsync("hello"u8.ToArray())).Result);
         Assert.Equal(["n2", "n3", "n4", "n5"], (await news.MembersAsync()).Members.Select(member => member.Node.Value));
         Assert.Contains("fixed members", await news.JoinAsync(new NodeId("n1")), StringComparison.Ordinal);
         Assert.False(await news.ListenAsync().GetAsyncEnumerator().MoveNextAsync());

@@ -22,7 +22,7 @@ public sealed class ConnectionTests
         await nodes.Service<TypedGroup<Stock.Receive, long>>(1).SubmitAsync(new("apples", 3));
         await nodes.Service<TypedKeyspace<Stock.Receive, long>>(2).Of("köln").SubmitAsync(new("pears", 4));
         foreach (var name in (string[])["default", "orders"])
-            (await nodes[3].KeyValue(name).PutAsync("k", name)).EnsureSuccess();
+            (await nodes[3].KeyValue(name).TryPutAsync("k", name)).EnsureSuccess();
 
         await using var cluster = await ReplicationClient.ConnectAsync($" {nodes.AddressOf(1)}, ");
         var depots = cluster.Keyspace<Stock.Receive, long>("depots", Stock.Codec);
@@ -32,10 +32,10 @@ public sealed class ConnectionTests
         await nodes.Service<IClusterAdmin>(1).HandOverAsync("default", "n2");
         await nodes.StopAsync(1);
         foreach (var name in (string[])["default", "orders"])
-            Assert.Equal(name, (await cluster.KeyValue(name).GetAsync("k")).EnsureSuccess().Value.ToText());
+            Assert.Equal(name, (await cluster.KeyValue(name).TryGetAsync("k")).EnsureSuccess().Value.ToText());
 
         await cluster.DisposeAsync();
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => cluster.KeyValue("default").GetAsync("k"));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => cluster.KeyValue("default").TryGetAsync("k"));
     }
 
     [Fact, Gate]
@@ -52,11 +52,11 @@ public sealed class ConnectionTests
 
         await using var cluster = await ReplicationClient.ConnectAsync(nodes.AddressOf(1));
         var map = cluster.KeyValue("later");
-        var early = await map.PutAsync("k", "v", timeout: TimeSpan.FromMilliseconds(50));
+        var early = await map.TryPutAsync("k", "v", timeout: TimeSpan.FromMilliseconds(50));
         Assert.Equal("no group has this name, and the cluster has no keyspace 'later'", early.Error);
-        (await nodes.Catalog(1).CreateAsync("later", new Dictionary<string, string>(), CancellationToken.None)).EnsureSuccess();
-        Assert.True((await map.PutAsync("k", "v")).Changed);
-        Assert.Equal(1, (await map.DeletePrefixAsync("k")).EnsureSuccess().Deleted);
+        (await nodes.Catalog(1).TryCreateAsync("later", new Dictionary<string, string>(), CancellationToken.None)).EnsureSuccess();
+        Assert.True((await map.TryPutAsync("k", "v")).Changed);
+        Assert.Equal(1, (await map.TryDeletePrefixAsync("k")).EnsureSuccess().Deleted);
 
         var other = await Assert.ThrowsAsync<OperationFailedException>(
             () => ReplicationClient.ConnectAsync(nodes.AddressOf(1), Impatient with { Cluster = "shop" }));
@@ -71,7 +71,7 @@ public sealed class ConnectionTests
         await using var nodes = await new EmbeddedNodes(1, options => options.TlsFolder = certs.Data).StartAsync();
 
         using var cluster = await ReplicationClient.ConnectAsync(nodes.AddressOf(1), new ConnectionOptions { TlsFolder = certs.Data });
-        Assert.True((await cluster.KeyValue("default").PutAsync("k", "v")).Changed);
+        Assert.True((await cluster.KeyValue("default").TryPutAsync("k", "v")).Changed);
         await Assert.ThrowsAsync<OperationFailedException>(() => ReplicationClient.ConnectAsync(nodes.AddressOf(1), Impatient));
     }
 

@@ -24,16 +24,16 @@ public sealed class DeletedDataTests
         await using var nodes = await new EmbeddedNodes(1, options => options.StateMachines["own"] = () => new KeyValueMachine())
             .StartAsync();
         var settings = new Dictionary<string, string> { ["state-machine"] = "own" };
-        Assert.Equal((GroupCreation.Created, ""), await nodes.Catalog(1).CreateAsync("carts", settings));
+        Assert.Equal((GroupCreation.Created, ""), await nodes.Catalog(1).TryCreateAsync("carts", settings));
         var keys = new KeyValueClient(nodes[1].Group(new GroupId("carts")));
-        await keys.PutAsync(Key, Bytes(Secret));
+        await keys.TryPutAsync(Key, Bytes(Secret));
         Assert.Equal([1], Holders(nodes, 1));
 
         await nodes.Catalog(1).DeleteAsync(new DeletionPlan("carts", IsKeyspace: false));
         await nodes[1].PurgeAsync(Limit, default);
 
         Assert.Empty(Holders(nodes, 1));
-        Assert.Equal(Outcome.Failed, (await keys.GetAsync(Key)).Outcome);
+        Assert.Equal(Outcome.Failed, (await keys.TryGetAsync(Key)).Outcome);
     }
 
     [Fact, Gate]
@@ -41,11 +41,11 @@ public sealed class DeletedDataTests
     {
         await using var nodes = await new EmbeddedNodes(3).StartAsync();
         var keys = nodes.Keys(1);
-        await keys.PutAsync(Bytes("other"), Bytes("kept"));
-        await keys.PutAsync(Key, Bytes(Secret));
-        var refused = await nodes.Keys(2).CompareAndSetAsync(Key, Bytes("wrong"), Bytes("new"), token: Bytes("token"));
-        Assert.Equal(Outcome.Failed, (await keys.IncrementAsync(Key, token: Bytes("another"))).Outcome);
-        await keys.DeleteAsync(Key);
+        await keys.TryPutAsync(Bytes("other"), Bytes("kept"));
+        await keys.TryPutAsync(Key, Bytes(Secret));
+        var refused = await nodes.Keys(2).TryCompareAndSetAsync(Key, Bytes("wrong"), Bytes("new"), token: Bytes("token"));
+        Assert.Equal(Outcome.Failed, (await keys.TryIncrementAsync(Key, token: Bytes("another"))).Outcome);
+        await keys.TryDeleteAsync(Key);
         await nodes.StopAsync(3);
 
         var failure = await Assert.ThrowsAsync<OperationFailedException>(() => nodes[1].PurgeAsync(Limit, default));
@@ -60,9 +60,9 @@ public sealed class DeletedDataTests
         Directory.Delete(Path.Combine(nodes.FolderOf(3), "quarantine-1"), recursive: true);
         Assert.Empty(Holders(nodes));
 
-        var again = await keys.CompareAndSetAsync(Key, Bytes("wrong"), Bytes("new"), token: Bytes("token"));
+        var again = await keys.TryCompareAndSetAsync(Key, Bytes("wrong"), Bytes("new"), token: Bytes("token"));
         Assert.Equal((true, refused.Revision), (again.ConditionFailed, again.Revision));
-        Assert.Equal(Bytes("kept"), (await keys.GetAsync(Bytes("other"))).Value!.ToArray());
+        Assert.Equal(Bytes("kept"), (await keys.TryGetAsync(Bytes("other"))).Value!.ToArray());
         Assert.True((await nodes[1].CheckAsync(EmbeddedNodes.Group, Limit, default)).Agree);
 
         Assert.Equal("", await nodes[1].RemoveAsync(EmbeddedNodes.Group, new NodeId("n3"), Limit));
@@ -78,9 +78,9 @@ public sealed class DeletedDataTests
         await Storing.Poll.UntilAsync(() => keyspace.Shards.Count == 2);
         var keys = new KeyValueClient(keyspace.Keys);
         var names = Enumerable.Range(0, 20).Select(i => Bytes($"{i}-{Secret}")).ToList();
-        Assert.All(await Task.WhenAll(names.Select(name => keys.PutAsync(name, Bytes(Secret)))), put => Assert.True(put.Changed));
+        Assert.All(await Task.WhenAll(names.Select(name => keys.TryPutAsync(name, Bytes(Secret)))), put => Assert.True(put.Changed));
         await keyspace.MergeAsync(keyspace.Shards[0]);
-        Assert.All(await Task.WhenAll(names.Select(name => keys.DeleteAsync(name))), delete => Assert.True(delete.Changed));
+        Assert.All(await Task.WhenAll(names.Select(name => keys.TryDeleteAsync(name))), delete => Assert.True(delete.Changed));
         Assert.NotEmpty(StoredFiles.With(nodes.FolderOf(1), Secret));
 
         await nodes[1].PurgeAsync(Limit, default);
@@ -92,10 +92,10 @@ public sealed class DeletedDataTests
     {
         await using var nodes = await new EmbeddedNodes(1).StartAsync();
         var keys = nodes.Keys(1);
-        await keys.PutAsync(Key, Bytes(Secret));
+        await keys.TryPutAsync(Key, Bytes(Secret));
         foreach (var tokens in Enumerable.Range(0, PurgeStep.Tokens + 100).Chunk(300))
-            await Task.WhenAll(tokens.Select(n => keys.CompareAndSetAsync(Key, Bytes("wrong"), Bytes("new"), token: Bytes($"{n}"))));
-        await keys.DeleteAsync(Key);
+            await Task.WhenAll(tokens.Select(n => keys.TryCompareAndSetAsync(Key, Bytes("wrong"), Bytes("new"), token: Bytes($"{n}"))));
+        await keys.TryDeleteAsync(Key);
         Assert.NotEmpty(StoredFiles.With(nodes.FolderOf(1), Secret));
         await nodes[1].PurgeAsync(Limit, default);
         Assert.Empty(StoredFiles.With(nodes.FolderOf(1), Secret));
@@ -128,10 +128,10 @@ public sealed class DeletedDataTests
         new Random(1).NextBytes(value);     // compression must not free the space
         var names = Enumerable.Range(0, 800).Select(i => Bytes($"key{i}")).Chunk(20).ToList();
         foreach (var some in names)
-            await Task.WhenAll(some.Select(name => nodes.Keys(1).PutAsync(name, value)));
+            await Task.WhenAll(some.Select(name => nodes.Keys(1).TryPutAsync(name, value)));
         var full = Storing.BytesIn(nodes.FolderOf(1));
         foreach (var some in names)
-            await Task.WhenAll(some.Select(name => nodes.Keys(1).DeleteAsync(name)));
+            await Task.WhenAll(some.Select(name => nodes.Keys(1).TryDeleteAsync(name)));
         await nodes.StopAsync(1);
         await nodes.StartAsync();
 

@@ -21,7 +21,7 @@ public sealed class MemoryTests
         }).StartAsync();
         var revisions = new List<long>();
         for (var i = 0; i < 100; i++)
-            revisions.Add((await nodes.Keys(1).PutAsync("one"u8.ToArray(), new byte[ValueBytes])).Revision);
+            revisions.Add((await nodes.Keys(1).TryPutAsync("one"u8.ToArray(), new byte[ValueBytes])).Revision);
 
         var kept = (int)(MemoryBudget.Least / 4 / 2 / ValueBytes);
         Assert.Equal(revisions[^kept], (await nodes.Keys(1).WatchAsync(default, after: revisions[^(kept + 1)]).FirstAsync()).Revision);

@@ -19,6 +19,8 @@ namespace Actors.Tests.HostingTests;
 /// <summary>An application connects with TLS to an address where its peer no longer listens, or refuses it.</summary>
 public sealed class RefusedPeersTests : IDisposable
 {
+    private static readonly DeliverySettings Link = new() { Level = AckLevel.Delivered };
+
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
     private readonly TemporaryFolder _folder = new();
@@ -52,7 +54,7 @@ public sealed class RefusedPeersTests : IDisposable
         await using var listener = new RefusingListener(_folder.Root, peer);
         using var system = ActorSystem.Create("demo", BootstrapSetup.Create().WithConfig(ConfigurationFactory.ParseString(settings).WithFallback(Remoting)).And(_identity.ToSetup()));
         var group = ReplicationClient.Connect(system, new Dictionary<string, string> { ["n1"] = $"127.0.0.1:{listener.Port}" }, "default", new ClientSettings { RequestTimeout = 2 * Limit });
-        _ = group.QueryAsync(new byte[1]);      // asks again and again
+        _ = group.TryQueryAsync(new byte[1]);      // asks again and again
 
         await listener.TriedAgain.WaitAsync(Limit);
 
@@ -84,7 +86,8 @@ public sealed class RefusedPeersTests : IDisposable
     {
         await using var listener = new RefusingListener(_folder.Root, Peer.SpeaksNoTls);
         using var system = ActorSystem.Create("demo", BootstrapSetup.Create().WithConfig(Remoting).And(_identity.ToSetup()));
-        new ReliableDelivery(system).Sender("desk", $"akka.ssl.tcp://demo@127.0.0.1:{listener.Port}/user/orders", PayloadCodec.Text).Tell("three apples");
+        new ReliableDelivery(system).Sender("desk", $"akka.ssl.tcp://demo@127.0.0.1:{listener.Port}/user/orders", PayloadCodec.Text, Link)
+            .Tell("three apples");
 
         await listener.TriedAgain.WaitAsync(Limit);
 
@@ -100,7 +103,8 @@ public sealed class RefusedPeersTests : IDisposable
         builder.Services.AddAkka("demo", akka => akka
             .AddHocon(Remoting, HoconAddMode.Append)
             .AddSetup(_identity.ToSetup())
-            .WithReliableLinks(links => links.AddSender<RefusedPeersTests>("desk", PayloadCodec.Text, $"akka.ssl.tcp://demo@127.0.0.1:{listener.Port}/user/orders")));
+            .WithReliableLinks(links => links.AddSender<RefusedPeersTests>(
+                "desk", PayloadCodec.Text, $"akka.ssl.tcp://demo@127.0.0.1:{listener.Port}/user/orders", Link)));
         using var host = builder.Build();
         await host.StartAsync();
         var system = host.Services.GetRequiredService<ActorSystem>();

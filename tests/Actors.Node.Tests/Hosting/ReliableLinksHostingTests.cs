@@ -65,7 +65,10 @@ public sealed class ReliableLinksHostingTests
     [InlineData("desk-1 { }", "actors.links.desk-1.to is missing: the path of the receiver")]
     [InlineData("desk-1 { to = nowhere }", "actors.links.desk-1.to = nowhere is not the path of an actor")]
     [InlineData("desk-1 { to = \"akka://shop/user/x\", guarantee = exactly-once }", "actors.links.desk-1.guarantee = exactly-once is not known")]
-    [InlineData("desk-1 { to = \"akka://shop/user/x\", guarantee = effectively-once }", "actors.links.desk-1: effectively-once needs level processed, is delivered")]
+    [InlineData(
+        "desk-1 { to = \"akka://shop/user/x\", guarantee = effectively-once }",
+        "actors.links.desk-1: effectively-once needs level processed, is not set")]
+    [InlineData("desk-1 { to = \"akka://shop/user/x\" }", "actors.links.desk-1: at-least-once needs a level: with processed, a message")]
     [InlineData("desk-1 { to = \"akka://shop/user/x\", window-messages = 100 }", "actors.links.desk-1: window-messages must be a power of two from 64 to 65536, is 100")]
     [InlineData("desk-1 { to = \"akka://shop/user/x\", windw-bytes = 100 }", "actors.links.desk-1.windw-bytes is not a setting; did you mean window-bytes?")]
     [InlineData("desk1 { to = \"akka://shop/user/x\" }", "actors.links.desk1 is not a link of this application; did you mean desk-1?")]

@@ -38,7 +38,7 @@ public sealed class RemovedCertificateTests : IDisposable
         await Poll.UntilAsync(() => !withThird.Any(IsDirect));
         await Poll.UntilAsync(async () => !await RemotingAnswersAsync(from: 3));
         await Poll.UntilAsync(() => RemotingAnswersAsync(from: 2));
-        await Poll.UntilAsync(async () => (await nodes.Keys(1).PutAsync("key", "value")).Outcome is Outcome.Ok);
+        await Poll.UntilAsync(async () => (await nodes.Keys(1).TryPutAsync("key", "value")).Outcome is Outcome.Ok);
 
         bool IsDirect((int From, int To) link) => DirectConnections.Of(nodes.Service<ActorSystem>(link.From))
             .To(Loopback.AddressOf(nodes.Service<ActorSystem>(link.To))).IsConnected(SystemClock.Instance.Elapsed);

@@ -52,7 +52,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         Assert.IsType<Akka.Cluster.SBR.SplitBrainResolverProvider>(cluster.DowningProvider);
         Assert.IsType<Akka.Serialization.NewtonSoftJsonSerializer>(cluster.System.Serialization.FindSerializerFor(new Version()));
         await ReadyAsync(host);
-        (await cluster.System.GetReplication().KeyValue("own").PutAsync(Key, Value)).EnsureSuccess();
+        (await cluster.System.GetReplication().KeyValue("own").TryPutAsync(Key, Value)).EnsureSuccess();
         await host.StopAsync();
     }
 
@@ -63,13 +63,13 @@ public sealed class ReplicatedNodeTests : IDisposable
         using (var host = await StartedAsync(config))
         {
             await ReadyAsync(host);
-            await KeyValue(host).PutAsync(Key, Value);
+            await KeyValue(host).TryPutAsync(Key, Value);
             await host.StopAsync();
         }
 
         using (var host = await StartedAsync(config))
         {
-            Assert.Equal(Value, (await KeyValue(host).GetAsync(Key)).Value!.ToArray());
+            Assert.Equal(Value, (await KeyValue(host).TryGetAsync(Key)).Value!.ToArray());
             await host.StopAsync();
         }
     }
@@ -111,7 +111,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         using var other = await StartedAsync(Config([publicRemote, ports[4]], common, node: 2));
 
         await ReadyAsync(other);
-        Assert.Equal(Outcome.Ok, (await KeyValue(other).PutAsync(Key, Value)).Outcome);
+        Assert.Equal(Outcome.Ok, (await KeyValue(other).TryPutAsync(Key, Value)).Outcome);
         await Poll.UntilAsync(() => directMapping.HasAnswered);
         await Task.WhenAll(mapped.StopAsync(), other.StopAsync());
     }
@@ -128,7 +128,7 @@ public sealed class ReplicatedNodeTests : IDisposable
                 () => replication.StatusAsync(GroupSettings.Directory, TimeSpan.FromMilliseconds(200)),
                 replicas => replicas.Any(replica => replica.Role is ReplicaRole.Primary));
             await ReadyAsync(host);
-            Assert.Equal(Outcome.Ok, (await KeyValue(host).PutAsync(Key, Value)).Outcome);
+            Assert.Equal(Outcome.Ok, (await KeyValue(host).TryPutAsync(Key, Value)).Outcome);
             await host.StopAsync();
         }
     }

@@ -14,13 +14,13 @@ public sealed class BroadcastApiTests
         await using var node = await StartAsync();
         var news = node.Service<IBroadcast>().Group("news");
         for (var i = 0; i < 3; i++)
-            (await news.BroadcastAsync("hello"u8.ToArray())).EnsureSuccess();
+            (await news.TryBroadcastAsync("hello"u8.ToArray())).EnsureSuccess();
         var run = (await news.SubscribeAsync(BroadcastCursor.Start).FirstAsync()).Cursor.Run;
 
-        Assert.Equal([$"message {run + 3}"], await ReadAsync(node, lastId: $"{run + 2}", count: 1));
-        Assert.Equal([$"message {run + 3}"], await ReadAsync(node, lastId: "2", count: 1));
-        var otherRun = run + 10_000_000_000;
-        Assert.Equal([$"missed {run}", $"message {run + 1}"], await ReadAsync(node, lastId: $"{otherRun + 2}", count: 2));
+        Assert.Equal([$"message {run}-3"], await ReadAsync(node, lastId: $"{run}-2", count: 1));
+        Assert.Equal([$"message {run}-3"], await ReadAsync(node, lastId: "2", count: 1));
+        foreach (var ofOtherRun in (string[])[$"{run + 1}-2", "4217650000000002"])
+            Assert.Equal([$"missed {run}-0", $"message {run}-1"], await ReadAsync(node, ofOtherRun, count: 2));
         using var wrong = await node.SendAsync("GET /actors/v1/broadcast/news?after=1-x");
         Assert.Equal(HttpStatusCode.BadRequest, wrong.StatusCode);
         var printed = await WebNode.RunAsync(["listen", "news", "--after", "2", "--count", "1", "--at", $"{node.Url}/actors"]);

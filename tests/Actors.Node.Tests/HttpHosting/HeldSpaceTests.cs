@@ -34,7 +34,17 @@ public sealed class HeldSpaceTests
 
         Assert.DoesNotContain("holds", await RunAsync("status"));
         await RunAsync("projections resume mails");
-        await UntilAsync(slice => slice.HasMissedEvents);
+        await UntilAsync(slice => slice is { State: ProjectionState.Stopped, HasMissedEvents: true });
+
+        Assert.Contains("actors projections accept-gap mails --yes", await RunAsync("status"));
+        Assert.Contains("add --yes", await RunAsync("projections accept-gap mails", exitCode: 2));
+        await RunAsync("projections accept-gap mails --yes");
+        await UntilAsync(slice => slice is { State: ProjectionState.Running, IsLagUnknown: false });
+
+        Assert.Contains("--with-messages", await RunAsync("projections rebuild mails --yes", exitCode: 1));
+        Assert.Contains("choose one", await RunAsync("projections rebuild mails --yes --with-messages --without-messages", exitCode: 2));
+        await RunAsync("projections rebuild mails --yes --with-messages");
+        await UntilAsync(slice => slice.State is ProjectionState.Stopped);
 
         Task UntilAsync(Func<SliceStatus, bool> holds) => new Poller(Limit).UntilAsync(
             () => system.GetProjections().ListAsync(), all => all.SelectMany(each => each.Slices).Any(holds), "the state of the slice");

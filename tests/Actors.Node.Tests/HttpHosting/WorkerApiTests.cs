@@ -44,6 +44,8 @@ public sealed class WorkerApiTests
         await node.StartWorkerAsync(akka => akka.WithReplicationApi());
         var reader = await WebNode.RunAsync("token", "new", certs, "reader", "--right", "read");
         string[] at = ["--at", $"https://127.0.0.1:{port}", "--certs", certs];
+        await new Poller(TimeSpan.FromSeconds(60)).UntilAsync(
+            async () => await TestTerminal.RunAsync(["get", "a", .. at]) is (1, _, _));     // a primary says that the key is missing
 
         await WebNode.RunAsync(["put", "a", "1", .. at]);
         Assert.Equal("1", await WebNode.RunAsync(["get", "a", "--token", reader, .. at]));

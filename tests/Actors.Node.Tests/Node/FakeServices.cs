@@ -98,7 +98,7 @@ internal sealed class FakeCatalog : IGroupCatalog
 
     public CatalogGroup? Find(string name) => Known.GetValueOrDefault(name);
 
-    public Task<(GroupCreation Result, string Error)> CreateAsync(string name, IReadOnlyDictionary<string, string> settings) =>
+    public Task<(GroupCreation Result, string Error)> TryCreateAsync(string name, IReadOnlyDictionary<string, string> settings) =>
         Task.FromResult(Enum.TryParse<GroupCreation>(name, ignoreCase: true, out var result) ? (result, $"{name} it is") : (GroupCreation.Created, ""));
 }
 

@@ -41,7 +41,8 @@ internal sealed class LiveGroup : IReplicatedGroup
 
     public long Index => _direct.Index;
 
-    public async Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
+    public async Task<GroupReply> TrySubmitAsync(
+        ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
     {
         await Task.Yield();
         lock (_lock)
@@ -57,7 +58,7 @@ internal sealed class LiveGroup : IReplicatedGroup
             if (_tokens.TryGetValue(name, out var known))
                 return known.Command.AsSpan().SequenceEqual(command.Span) ? known.Reply : new GroupReply(Outcome.TokenReused, default, 0, TimeSpan.Zero, "the token was used with another command");
             var before = _direct.Events.Count;
-            var reply = _direct.SubmitAsync(command, token, timeout).Result;
+            var reply = _direct.TrySubmitAsync(command, token, timeout).Result;
             if (name.Length > 0)
                 _tokens.Add(name, (command.ToArray(), reply));
             foreach (var change in _direct.Events.Skip(before))
@@ -66,14 +67,14 @@ internal sealed class LiveGroup : IReplicatedGroup
         }
     }
 
-    public async Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
+    public async Task<GroupReply> TryQueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
     {
         await Task.Yield();
         lock (_lock)
         {
             if (Canned.TryDequeue(out var canned))
                 return canned;
-            var reply = _direct.QueryAsync(query, mode, timeout).Result;
+            var reply = _direct.TryQueryAsync(query, mode, timeout).Result;
             return mode is ReadMode.Stale ? reply with { Age = TimeSpan.FromMilliseconds(12) } : reply;
         }
     }

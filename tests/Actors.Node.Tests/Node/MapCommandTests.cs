@@ -53,7 +53,7 @@ public sealed class MapCommandTests : CommandTest
     public async Task A_request_deletes_one_page_of_a_prefix_and_the_command_deletes_all()
     {
         foreach (var key in Enumerable.Range(0, 2001).Select(i => $"a+/{i}").Append("a+"))
-            await new KeyValueClient(Node.Group).PutAsync(key, "");
+            await new KeyValueClient(Node.Group).TryPutAsync(key, "");
         var page = await (await Node.SendAsync(HttpMethod.Delete, Group + "/keys?prefix=a%2B/")).JsonAsync();
         Assert.Equal(1000, page.GetProperty("deleted").GetInt32());
         Assert.Equal((0, "1001\n", ""), await RunAsync("delete", "--prefix", "a+/"));

@@ -39,7 +39,24 @@ public sealed class PutsApiTests : CommandTest
     public async Task A_failed_put_says_whether_it_was_applied(Outcome outcome, string expected)
     {
         Node.Group.Canned.Enqueue(new GroupReply(outcome, default, 0, TimeSpan.Zero, "why"));
-        Assert.Equal($$"""{"outcomes":[{{expected}}]}""", await (await Node.SendAsync(HttpMethod.Post, Puts, One)).TextAsync());
+        var answer = await Node.SendAsync(HttpMethod.Post, Puts, One);
+        using var problem = JsonDocument.Parse(await answer.TextAsync());
+
+        Assert.Equal(409, (int)answer.StatusCode);
+        Assert.Equal($"[{expected}]", problem.RootElement.GetProperty("outcomes").GetRawText());
+        Assert.Equal(outcome is Outcome.Unknown ? "unknown" : "not-applied", problem.RootElement.GetProperty("write").GetString());
+    }
+
+    [Fact]
+    public async Task A_request_with_one_failed_put_is_an_error_that_does_not_deny_the_other_puts()
+    {
+        var answer = await Node.SendAsync(HttpMethod.Post, Puts, """{"puts": [{"key": "a", "value": "1"}, {"key": "", "value": "2"}]}""");
+        using var problem = JsonDocument.Parse(await answer.TextAsync());
+
+        Assert.Equal(409, (int)answer.StatusCode);
+        Assert.Equal("urn:actors:problem:puts-failed", problem.RootElement.GetProperty("type").GetString());
+        Assert.StartsWith("1 of 2 puts failed", problem.RootElement.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        Assert.Equal("unknown", problem.RootElement.GetProperty("write").GetString());
     }
 
     [Fact]
@@ -109,8 +126,12 @@ public sealed class PutsApiTests : CommandTest
         Assert.Equal(puts.Select(put => $"{put.key}\t{put.value}"), scanned.Split('\n').Order());
     }
 
-    private static async Task<PutOutcome[]> OutcomesAsync(HttpResponseMessage answer) =>
-        [.. (await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<PutOutcomes>())!.Outcomes];
+    private static async Task<PutOutcome[]> OutcomesAsync(HttpResponseMessage answer)
+    {
+        var outcomes = (await answer.Content.ReadFromJsonAsync<PutOutcomes>())!.Outcomes;
+        Assert.Equal(outcomes.All(outcome => outcome.Status == 204) ? 200 : 409, (int)answer.StatusCode);
+        return [.. outcomes];
+    }
 
     private async Task<PutOutcome[]> PostAsync(params object[] puts) =>
         await OutcomesAsync(await Node.SendAsync(HttpMethod.Post, Puts, JsonSerializer.Serialize(new { puts })));

@@ -69,6 +69,7 @@ public sealed class ToolPlatformTests : IDisposable
         ["up", "--nodes", "1", "--data", _folder, "--port", $"{Ports.Free(1)[0]}", "--http-port", $"{Ports.Free(1)[0]}"],
         tool =>
         {
+            Assert.Equal($"the data of this cluster is in {_folder}", tool.StandardOutput.ReadLine());
             Assert.Matches(@"^n1 .*:\d+$", tool.StandardOutput.ReadLine());
             tool.StandardOutput.Close();
             Assert.True(tool.WaitForExit(Patience));

@@ -33,7 +33,7 @@ public sealed class WatchApiTests : IAsyncLifetime
     public async Task A_watch_resumes_in_the_middle_of_a_transaction()
     {
         var map = new KeyValueClient(_node.Group);
-        await map.CommitAsync(new KeyValueTransaction().Put("a", "").Put("b", "").Put("c", ""));
+        await map.TryCommitAsync(new KeyValueTransaction().Put("a", "").Put("b", "").Put("c", ""));
         await using var first = await OpenAsync(Watch + "?after=0");
         Assert.Equal(("1-1", "put", """{"key":"a","revision":1,"value":"","more":true}"""), await first.NextAsync());
         await using var second = await OpenAsync(Watch + "?after=1-1");

@@ -121,7 +121,8 @@ public sealed class ExistingApplicationTests : IDisposable
     public async Task A_development_node_keeps_the_downing_of_an_application_with_a_cluster()
     {
         await using var app = new DiaryApp("Development", [$"Actors:DataDirectory={_folder}", $"Actors:Http:Port={_port}"], builder =>
-            builder.Services.AddReplication(builder.Configuration).AddAkka("diary", akka => akka.WithClustering()));
+            builder.Services.AddReplication(builder.Configuration, app => app.KeepAkkasWays())
+                .AddAkka("diary", akka => akka.WithClustering()));
 
         await app.StartAsync();
 
@@ -159,6 +160,17 @@ public sealed class ExistingApplicationTests : IDisposable
         })).StartAsync();
     }
 
+    [Fact]
+    public async Task An_application_with_entities_does_not_start_until_it_has_set_three_switches()
+    {
+        await using var app = new DiaryApp("Development", [$"Actors:DataDirectory={_folder}", $"Actors:Http:Port={_port}"], builder =>
+            builder.Services.AddReplication(builder.Configuration, all => all.AddEntity<Diary>("diaries")).AddAkka("diary", _ => { }));
+
+        var refusal = await Assert.ThrowsAsync<ConfigurationException>(() => app.StartAsync());
+
+        Assert.Matches("set these to true or false .* FastFailover, .* RequireNames, .* RestrictRemoting, ", refusal.Message);
+    }
+
     private static Task<string[]> WriteAsync(ActorSystem system) =>
         system.ActorOf(Props.Create(() => new Diary(new Signature(""), "ann"))).Ask<string[]>(new Write("tea"), DiaryApp.Patience);
 
@@ -167,10 +179,16 @@ public sealed class ExistingApplicationTests : IDisposable
         new("Production", settings, builder =>
         {
             if (isFirst)
-                builder.Services.AddReplication(builder.Configuration, more);
+                builder.Services.AddReplication(builder.Configuration, Declare);
             builder.Services.AddHealthChecks();
             builder.Services.AddAkka("diary", akka => own(akka.AddHocon(Warnings.Settings, HoconAddMode.Prepend)));
             if (!isFirst)
-                builder.Services.AddReplication(builder.Configuration, more);
+                builder.Services.AddReplication(builder.Configuration, Declare);
+
+            void Declare(ActorsBuilder app)
+            {
+                app.KeepAkkasWays();
+                more?.Invoke(app);
+            }
         });
 }

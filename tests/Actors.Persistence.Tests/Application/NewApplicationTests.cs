@@ -53,6 +53,25 @@ public sealed class NewApplicationTests : IDisposable
     }
 
     [Theory]
+    [InlineData("Production", false, HttpStatusCode.Forbidden)]
+    [InlineData("Production", true, HttpStatusCode.OK)]
+    [InlineData("Development", false, HttpStatusCode.OK)]
+    public async Task Without_a_token_Production_serves_only_health_and_metrics(string environment, bool isInsecure, HttpStatusCode status)
+    {
+        var ports = Ports.Free(2);
+        string[] own = [$"Actors:Http:Port={ports[1]}", $"Actors:Insecure={isInsecure}"];
+        string[] settings = [.. DiaryApp.NodeSettings(0, ports[..1], _folder), .. own];
+        await using var app = new DiaryApp(environment, settings, builder => builder.AddActors("diary", _ => { }));
+        await app.StartAsync();
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{ports[1]}") };
+
+        Assert.Equal(status, (await http.GetAsync("/v1/status")).StatusCode);
+        Assert.Equal(status, (await http.GetAsync("/v1/groups")).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/metrics")).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/healthz/live")).StatusCode);
+    }
+
+    [Theory]
     [InlineData("Production", "Actors:Cluster=diary", "a development node is refused in the environment 'Production'")]
     [InlineData("Development", "Actors:Cluster=diary Actors:Node=n1", "actors.data-directory is missing")]
     [InlineData("Production", "Actors:Cluster=diary Actors:Seeds:0=127.0.0.1:1", "the entity 'diaries' needs an Akka cluster")]
@@ -118,7 +137,7 @@ public sealed class NewApplicationTests : IDisposable
 
         Assert.Equal(["tea!"], await first["ann"].Ask(new Write("tea")));
         Assert.Equal(["milk!"], await second["ann"].Ask(new Write("milk")));
-        (await first.System.GetReplication().KeyValue("stock").PutAsync("tea", "1")).EnsureSuccess();
+        (await first.System.GetReplication().KeyValue("stock").TryPutAsync("tea", "1")).EnsureSuccess();
         Assert.Empty(Directory.GetFileSystemEntries(_folder));
     }
 
@@ -132,7 +151,7 @@ public sealed class NewApplicationTests : IDisposable
                 new ReplicatedJournalOptions(), journal => journal.AddWriteEventAdapter<Tagger>("tags", [typeof(Written)]))));
 
         var visit = app.Get<TypedKeyspace<string, string>>().Of("ann").SubmitAsync("home");
-        (await app.System.GetReplication().KeyValue("stock").PutAsync("tea", "1")).EnsureSuccess();
+        (await app.System.GetReplication().KeyValue("stock").TryPutAsync("tea", "1")).EnsureSuccess();
         Assert.Equal("1!", await visit);
         await app["ann"].Ask(new Write("tea"));
 

@@ -96,7 +96,7 @@ public sealed class EntryPointTests : IDisposable
         _ = call switch
         {
             "AddActors" => builder.AddActors("diary", app => Declare(app).ConfigureAkka(akka => _record.Mark(akka, "own"))).Services,
-            "AddReplication" => services.AddReplication(builder.Configuration, app => Declare(app))
+            "AddReplication" => services.AddReplication(builder.Configuration, app => Declare(app).KeepAkkasWays())
                 .AddAkka("diary", akka => _record.Mark(WithOwnCluster(akka), "own")),
             "ImportFromSql" => AddImport(builder),
             "AddAkka" => services.AddAkka("diary", akka => _record.Mark(akka, "own")),
@@ -110,7 +110,8 @@ public sealed class EntryPointTests : IDisposable
     {
         var database = TestDatabase.Sqlite(Path.Combine(_folder, "sql.db"));
         var options = new SqlImportOptions { Switch = true };
-        return builder.Services.AddReplication(builder.Configuration, app => Declare(app).ImportFromSql(database.Source, options))
+        return builder.Services
+            .AddReplication(builder.Configuration, app => Declare(app).KeepAkkasWays().ImportFromSql(database.Source, options))
             .AddAkka("diary", akka => _record.Mark(akka, "own")
                 .AddHocon(database.Hocon(), HoconAddMode.Prepend).AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append));
     }

@@ -249,7 +249,7 @@ public sealed class LeaseRenewerTests
     {
         await RunAsync(Second);
         foreach (var run in Enumerable.Range(10, 100).Select(uid => $"akka.tcp://shop@c:1#{uid}").Prepend(Self))
-            await _journal.SubmitAsync(new RosterCommand(RosterAction.Resign, run, run).ToCommand());
+            await _journal.TrySubmitAsync(new RosterCommand(RosterAction.Resign, run, run).ToCommand());
 
         await RunAsync(Second);
 
@@ -290,7 +290,7 @@ public sealed class LeaseRenewerTests
     {
         var command = new RosterCommand(RosterAction.Resign, Other, Other) { Members = [Self] }.ToCommand();
         for (var length = 1; length < command.Length; length++)
-            Assert.Equal(Outcome.Failed, (await _journal.SubmitAsync(command.AsMemory(0, length))).Outcome);
+            Assert.Equal(Outcome.Failed, (await _journal.TrySubmitAsync(command.AsMemory(0, length))).Outcome);
 
         await RunAsync(Second);
 
@@ -304,7 +304,7 @@ public sealed class LeaseRenewerTests
         return journal;
     }
 
-    private Task<GroupReply> EnrolAsync(string run, params string[] members) => _journal.SubmitAsync(
+    private Task<GroupReply> EnrolAsync(string run, params string[] members) => _journal.TrySubmitAsync(
         new RosterCommand(RosterAction.Announce, run, run) { Terms = new Terms(1, Second, 3 * Second, []), Members = members }.ToCommand());
 
     private void HalfJoin(MemberStatus status)
@@ -339,7 +339,7 @@ public sealed class LeaseRenewerTests
         for (var end = _world.Elapsed + (seconds * Second); _world.Elapsed < end;)
         {
             foreach (var key in runs.Select(RosterQuery.KeyOf))
-                await _journal.QueryAsync(new RosterQuery(key, Answers: _world.Elapsed.Ticks, Version: 0, Since: default).ToArray());
+                await _journal.TryQueryAsync(new RosterQuery(key, Answers: _world.Elapsed.Ticks, Version: 0, Since: default).ToArray());
             await RunAsync(Second);
         }
     }
@@ -348,10 +348,10 @@ public sealed class LeaseRenewerTests
     {
         for (var end = _world.Elapsed + duration; _world.Elapsed < end; _world.Elapsed += AdaptiveTimeout.Interval)
         {
-            var reply = await _journal.QueryAsync(_renewer.Ask());
+            var reply = await _journal.TryQueryAsync(_renewer.Ask());
             _world.Elapsed += delay;
             foreach (var command in _renewer.OnAnswer(reply.EnsureSuccess().Payload))
-                (await _journal.SubmitAsync(command.ToCommand())).EnsureSuccess();
+                (await _journal.TrySubmitAsync(command.ToCommand())).EnsureSuccess();
         }
     }
 

@@ -172,6 +172,7 @@ public sealed class ImportClusterTests : IAsyncLifetime
             ["Actors:Node"] = $"n{node + 1}",
             ["Actors:DataDirectory"] = Path.Combine(_folder, $"n{node + 1}"),
             ["Actors:Http:Port"] = $"{_ports[node].Http}",
+            ["Actors:Insecure"] = "true",
         });
         foreach (var (index, ports) in _ports[..ClientNode].Index())
         {
@@ -181,7 +182,7 @@ public sealed class ImportClusterTests : IAsyncLifetime
         }
 
         var options = new SqlImportOptions { Switch = switches, RowsPerSecond = 40 };
-        builder.Services.AddReplication(builder.Configuration, actors => actors.ImportFromSql(Database.Source, options));
+        builder.Services.AddReplication(builder.Configuration, actors => actors.KeepAkkasWays().ImportFromSql(Database.Source, options));
         builder.Services.AddAkka("shop", akka => akka
             .AddHocon($"akka.loglevel = OFF\n{Database.Hocon()}\n{hocon}", HoconAddMode.Prepend)
             .AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append));

@@ -90,11 +90,11 @@ public sealed class ImportCommandTests
         _group.RaiseLevel(JournalMachine.SeventhLevel);
         await _owner.ClaimAsync(switches: false);
         var terms = new Terms(1, TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(3), []);
-        await _group.SubmitAsync(new RosterCommand(RosterAction.Announce, "n1", "n1") { Terms = terms, Members = ["n1"] }.ToCommand());
+        await _group.TrySubmitAsync(new RosterCommand(RosterAction.Announce, "n1", "n1") { Terms = terms, Members = ["n1"] }.ToCommand());
 
         await DiscardAsync(ImportPhase.Importing, 0);
 
-        var roster = await _group.QueryAsync(new RosterQuery(Key: 1, Answers: 2, Version: 0, new HeartbeatMark(3, 0)).ToArray());
+        var roster = await _group.TryQueryAsync(new RosterQuery(Key: 1, Answers: 2, Version: 0, new HeartbeatMark(3, 0)).ToArray());
         Assert.Contains("n1", Encoding.UTF8.GetString(roster.Payload.Span), StringComparison.Ordinal);
     }
 

@@ -39,7 +39,7 @@ public sealed class ImportSwitchTests : SqlNode
         var seen = new Seen();
         Services = services => services.AddSingleton(seen);
         await FillAsync("cart", 3);
-        Features = akka => akka.WithProjection<Recorder>("recorder", Projections.Source.All);
+        Features = akka => akka.WithProjection<Recorder>("recorder", Projections.Source.All, new() { AcceptGaps = true });
         await StartAsync(Follow, $"{Timeout} = 1 s");
         await WriteAsync(Sql, "cart", 4, 2);
         await Eventually.TrueAsync(

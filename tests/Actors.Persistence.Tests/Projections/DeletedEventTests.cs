@@ -3,6 +3,7 @@ using Actors.Backups;
 using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
+using Actors.Replication.Operations;
 using Actors.Typed;
 using Akka.Persistence.Query;
 
@@ -15,8 +16,10 @@ public sealed class DeletedEventTests : ProjectionNode
 
     public DeletedEventTests() => More = akka => akka.WithProjection<EventCounter>(Name, Source.All);
 
+    private TypedGroup<string, long> Model => new(new RequiredGroup<EventCounter>(Sys).Group);
+
     [Fact, Gate]
-    public async Task A_projection_gets_them_after_a_restart_but_a_query_and_a_rebuild_do_not()
+    public async Task A_projection_gets_them_after_a_restart_but_a_query_does_not_and_a_rebuild_stops()
     {
         await DeleteBehindItsBackAsync();
         await StartAsync();
@@ -25,14 +28,17 @@ public sealed class DeletedEventTests : ProjectionNode
         Assert.Equal(10, await ResumeAndCountAsync());
         Assert.False((await Admin.StatusAsync(Name)).Slices[0].HasMissedEvents);
         await Admin.RebuildAsync(Name);
+        await StopsForGapAsync(offset: 10);
+        await Admin.AcceptGapAsync(Name);
         Assert.Equal(1, await CountAsync());
     }
 
     [Theory, Gate]
     [InlineData("0")]
     [InlineData("1 s")]
-    public async Task A_projection_says_that_it_has_missed_them_when_their_time_is_up(string time)
+    public async Task A_projection_that_accepts_gaps_says_that_it_has_missed_them_when_their_time_is_up(string time)
     {
+        More = akka => akka.WithProjection<EventCounter>(Name, Source.All, new() { AcceptGaps = true });
         await DeleteBehindItsBackAsync($"akka.persistence.journal.replicated.keep-deleted-events = {time}");
         await UntilAsync(KeptAsync, count => count == 0);
 
@@ -40,6 +46,63 @@ public sealed class DeletedEventTests : ProjectionNode
         var slice = await SliceAsync(slice => slice.State is ProjectionState.Running);
         Assert.Equal((true, "it has missed events that were deleted before it read them"), (slice.HasMissedEvents, slice.Error));
         Assert.False((await Admin.RebuildAsync(Name)).Slices[0].HasMissedEvents);
+    }
+
+    [Fact, Gate]
+    public async Task A_projection_stops_at_each_gap_until_an_operator_accepts_it()
+    {
+        const string Settings = "akka.persistence.journal.replicated.keep-deleted-events = 0";
+        await DeleteBehindItsBackAsync(Settings, deletesAll: true);
+
+        await Admin.ResumeAsync(Name);
+        await StopsForGapAsync(offset: 10);
+        await Admin.ResumeAsync(Name);
+        await StopsForGapAsync(offset: 10);
+        await Admin.AcceptGapAsync(Name);
+        await StartAsync(settings: Settings);
+        await WriteAsync("a", 11, 2);
+        Assert.Equal(2, await CountAsync());
+        Assert.True((await Admin.StatusAsync(Name)).Slices[0].HasMissedEvents);
+
+        await Admin.PauseAsync(Name);
+        await WriteAsync("a", 13, 2);
+        await (await JournalAsync("a")).DeleteAsync("a", 13);
+        await Admin.ResumeAsync(Name);
+        await StopsForGapAsync(offset: 14);
+        Assert.Equal(2, await Model.QueryAsync(EventCounter.Ask));
+    }
+
+    [Fact, Gate]
+    public async Task A_new_projection_stops_for_earlier_deletions_unless_it_begins_from_now()
+    {
+        More = _ => { };
+        await StartAsync();
+        await WriteAsync("a", 1, 3);
+        await (await JournalAsync("a")).DeleteAsync("a", 3);
+        More = akka => akka.WithProjection<EventCounter>(Name, Source.All)
+            .WithProjection<Reader>("recent", Source.All, new() { StartFrom = StartFrom.Now });
+
+        await StartAsync();
+
+        await StopsForGapAsync(offset: 3);
+        await SliceAsync(slice => slice is { State: ProjectionState.Running, IsLagUnknown: false });
+        var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => Admin.AcceptGapAsync("recent"));
+        Assert.EndsWith("projection 'recent' has not stopped for deleted events, so there is no gap to accept", refusal.Message);
+    }
+
+    [Fact, Gate]
+    public async Task The_deleted_events_of_cluster_sharding_stop_no_rebuild()
+    {
+        const string Shard = "/sharding/cartsShard/7";
+        await StartAsync();
+        await WriteAsync("a", 1, 2);
+        await WriteAsync(Shard, 1, 3);
+        await (await JournalAsync(Shard)).DeleteAsync(Shard, 3);
+        await SliceAsync(slice => slice.State is ProjectionState.Running);
+
+        await Admin.RebuildAsync(Name);
+
+        Assert.Equal(2, await CountAsync());
     }
 
     [Fact, Gate]
@@ -65,7 +128,10 @@ public sealed class DeletedEventTests : ProjectionNode
 
         Assert.InRange(clock.Elapsed.TotalSeconds, 54, 100);
         Assert.Empty(StoredFiles.With(Path.Combine(Folder, "n1", "store"), Secret));
-        Assert.Equal(0, await ResumeAndCountAsync());
+        await Admin.ResumeAsync(Name);
+        await StopsForGapAsync(offset: 10);
+        await Admin.AcceptGapAsync(Name);
+        Assert.Equal(0, await CountAsync());
         await SliceAsync(slice => slice.HasMissedEvents);
     }
 
@@ -123,8 +189,16 @@ public sealed class DeletedEventTests : ProjectionNode
         await (await JournalAsync("a")).DeleteAsync("a", deletesAll ? 10 : 9);
     }
 
+    private async Task StopsForGapAsync(long offset)
+    {
+        var slice = await SliceAsync(slice => slice.State is ProjectionState.Stopped);
+        var error = $"events up to offset {offset} were deleted before it read them, as in 'a': "
+            + "to continue without them, run 'actors projections accept-gap counts --yes'";
+        Assert.Equal((error, true, false), (slice.Error, slice.HasMissedEvents, slice.WillRetry));
+    }
+
     private async Task<int> KeptAsync() => (await Replication.Group(new("persistence"))
-        .QueryAsync(new[] { (byte)JournalRequest.HasKeptEvents })).Payload.Span[0];
+        .TryQueryAsync(new[] { (byte)JournalRequest.HasKeptEvents })).Payload.Span[0];
 
     private async Task<long> ResumeAndCountAsync()
     {
@@ -135,6 +209,11 @@ public sealed class DeletedEventTests : ProjectionNode
     private async Task<long> CountAsync()
     {
         await Sys.WaitForProjectionAsync(Name, "a", Limit);
-        return await new TypedGroup<string, long>(new RequiredGroup<EventCounter>(Sys).Group).QueryAsync(EventCounter.Ask);
+        return await Model.QueryAsync(EventCounter.Ask);
+    }
+
+    private sealed class Reader : AtLeastOnceProjection
+    {
+        protected override Task HandleAsync(EventEnvelope envelope, CancellationToken cancellation) => Task.CompletedTask;
     }
 }

@@ -157,7 +157,7 @@ public abstract class KeptEventTests
         Assert.False(await new JournalClient(group, TimeProvider.System, Hour).SubscribeAsync(Totals, "", Hour, Unknown));
 
         Assert.Empty(group.State);
-        Assert.Equal("12 is not a command of this version", (await group.SubmitAsync(group.Commands[0])).Error);
+        Assert.Equal("12 is not a command of this version", (await group.TrySubmitAsync(group.Commands[0])).Error);
     }
 
     private Task WriteAsync(string id, int first, int count, int bytes = 8) => _journal.WriteAsync(

@@ -94,7 +94,7 @@ public sealed class KeptRangeTests
         var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => old.Client.DropKeptEventsAsync("totals"));
 
         Assert.EndsWith($"run {VersionNames.Own} on all its nodes", refusal.Message, StringComparison.Ordinal);
-        Assert.Equal("14 is not a command of this version", (await old.Group.SubmitAsync(new byte[] { 14 })).Error);
+        Assert.Equal("14 is not a command of this version", (await old.Group.TrySubmitAsync(new byte[] { 14 })).Error);
     }
 
     [Theory, Gate]

@@ -74,7 +74,7 @@ public sealed class ProjectionRecoveryTests : ProjectionNode
             () => Sys.WaitForProjectionAsync("other", "a", TimeSpan.FromSeconds(1)));
         Assert.Equal("projection 'other' has not caught up within 1 s: 'actors projections' shows its lag", late.Message);
         _outage.IsOver = true;
-        await Admin.RebuildAsync(Name);
+        await Admin.RebuildWithMessagesAsync(Name);
         await Sys.WaitForProjectionAsync(Name, "a", Limit);
         Assert.Equal([1, 2, 4, 1, 2, 3, 4, 5], _outage.Mails);
     }

@@ -53,6 +53,8 @@ public sealed class ProjectionTests : ProjectionNode
         await Admin.ResumeAsync(Name);
         await CountedAsync(10_100);
         await Admin.RebuildAsync(Name);
+        await SliceAsync(slice => slice is { State: ProjectionState.Stopped, HasMissedEvents: true });
+        await Admin.AcceptGapAsync(Name);
         await CountedAsync(9_095);
     }
 
@@ -152,9 +154,9 @@ public sealed class ProjectionTests : ProjectionNode
 
         Assert.Equal(
             "the state machine does not know this command at level 1: check the client's types and codec, or upgrade all nodes",
-            (await group.SubmitAsync(open)).Error);
+            (await group.TrySubmitAsync(open)).Error);
         group.RaiseLevel(1);
-        Assert.Equal(Outcome.Ok, (await group.SubmitAsync(open)).Outcome);
+        Assert.Equal(Outcome.Ok, (await group.TrySubmitAsync(open)).Outcome);
     }
 
     [Theory]

@@ -28,9 +28,11 @@ public sealed class ProjectionWaitTests : ProjectionNode
         More = akka => akka.WithProjection<EventCounter>(Name, Source.Tag("7"));
         await StartAsync();
         await SliceAsync(slice => slice.State is ProjectionState.Running);
+        await WriteAsync("own", 1, 7);
+        await Sys.WaitForProjectionAsync(Name, "own", Limit);
         await Admin.PauseAsync(Name);
         await WriteAsync("other", 1, 7);
-        await WriteAsync("own", 1, 6);
+        await WriteAsync("own", 8, 6);
 
         await Sys.WaitForProjectionAsync(Name, "own");
 
@@ -38,6 +40,22 @@ public sealed class ProjectionWaitTests : ProjectionNode
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Sys.WaitForProjectionAsync(Name, "other", Limit, cancellation.Token));
         var unknown = await Assert.ThrowsAsync<KeyNotFoundException>(() => Sys.WaitForProjectionAsync("count", "own"));
         Assert.Contains("counts", unknown.Message);
+    }
+
+    [Fact, Gate]
+    public async Task A_wait_at_an_id_whose_events_all_lack_the_tag_throws()
+    {
+        More = akka => akka.WithProjection<EventCounter>(Name, Source.Tag("7"), new() { AcceptGaps = true });
+        await StartAsync();
+        await WriteAsync("untagged", 1, 6);
+        await WriteAsync("trimmed", 1, 9);
+        await (await JournalAsync("trimmed")).DeleteAsync("trimmed", 7);
+
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => Sys.WaitForProjectionAsync(Name, "untagged", Limit));
+
+        Assert.Contains("none of its events has the tag '7': wait at one that it reads", refusal.Message);
+        await Sys.WaitForProjectionAsync(Name, "trimmed", Limit);
+        await Sys.WaitForProjectionAsync(Name, "new", Limit);
     }
 
     [Fact, Gate]

@@ -18,14 +18,14 @@ public sealed class RebuildTests : ProjectionNode
     [Fact, Gate]
     public async Task A_rebuild_removes_the_timers_of_events_that_are_gone()
     {
-        More = akka => akka.WithProjection<Reminders>(Name, Source.All);
+        More = akka => akka.WithProjection<Reminders>(Name, Source.All, new() { AcceptGaps = true });
         await StartAsync();
         await WriteAsync("a", 1, 4_500);
         await Sys.WaitForProjectionAsync(Name, "a", Limit);
         Assert.Equal(4_500, (await BacklogAsync()).Timers);
         await (await JournalAsync("a")).DeleteAsync("a", 4_498);
 
-        await Admin.RebuildAsync(Name);
+        await Admin.RebuildWithMessagesAsync(Name);
 
         await Sys.WaitForProjectionAsync(Name, "a", Limit);
         Assert.Equal((2, 2), ((await BacklogAsync()).Timers, await Model.QueryAsync(Events)));
@@ -48,8 +48,28 @@ public sealed class RebuildTests : ProjectionNode
         await Admin.RebuildWithoutMessagesAsync(Name);
         Assert.Equal((120, 120, 120), await OutputAsync());
 
-        await Admin.RebuildAsync(Name);
+        await Admin.RebuildWithMessagesAsync(Name);
         Assert.Equal((120, 240, 240), await OutputAsync());
+    }
+
+    [Fact, Gate]
+    public async Task A_rebuild_that_would_send_or_emit_again_needs_a_choice()
+    {
+        More = akka => akka.WithProjection<Reminders>(Name, Source.All).WithProjection<Handler>("mails", Source.All);
+        await StartAsync();
+        await WriteTenAsync(1, 1);
+        Assert.Equal((10, 10, 10), await OutputAsync());
+        await Sys.WaitForProjectionAsync("mails", "0", Limit);
+        var withoutProgram = new ProjectionAdmin(Replication.Group(ProjectionControl.Group), TimeProvider.System);
+
+        Assert.Contains("again: choose --with-messages or --without-messages", await RefusalAsync(Admin, Name));
+        Assert.Contains("confirm that with --with-messages", await RefusalAsync(Admin, "mails"));
+        Assert.Contains("is not in this node's program", await RefusalAsync(withoutProgram, Name));
+
+        Assert.Equal((10, 10, 10), await OutputAsync());
+
+        static async Task<string> RefusalAsync(ProjectionAdmin admin, string name) =>
+            (await Assert.ThrowsAsync<OperationFailedException>(() => admin.RebuildAsync(name))).Message;
     }
 
     [Fact, Gate]

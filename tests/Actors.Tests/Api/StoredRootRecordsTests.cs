@@ -24,7 +24,7 @@ public sealed class StoredRootRecordsTests
             new RootRow(NodeRecord.TombstoneOf(card.Incarnation), []),
         ]);
         var root = new AppliedGroup(new RootMachine(() => { }));
-        await root.SubmitAsync(command);
+        await root.TrySubmitAsync(command);
 
         Require("StoredRootRecords",
         [

@@ -326,7 +326,7 @@ public sealed class EffectHandlerTests : EffectStory
         Handler = null;
         BeginWithHandlers();
         Do("near", "emit 9");
-        Cluster.Await(GroupOf("near").SubmitAsync(EffectOutbox.ClaimCommand(new EffectAttempt(1, 0))));
+        Cluster.Await(GroupOf("near").TrySubmitAsync(EffectOutbox.ClaimCommand(new EffectAttempt(1, 0))));
         Handler = new();
         RestartAll();
         Cluster.Await(Admin.RunBacklogAsync("near", BacklogList.Effects));

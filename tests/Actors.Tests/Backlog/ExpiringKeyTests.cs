@@ -13,8 +13,8 @@ public sealed class ExpiringKeyTests : BackupStory
     public void Keys_keep_their_times_through_the_restore_of_the_whole_cluster()
     {
         Begin();
-        Cluster.Await(Keys("orders").PutExpiringAsync("hour", "v", TimeSpan.FromHours(1)));
-        Cluster.Await(Keys("orders").PutExpiringAsync("week", "v", TimeSpan.FromDays(7)));
+        Cluster.Await(Keys("orders").TryPutExpiringAsync("hour", "v", TimeSpan.FromHours(1)));
+        Cluster.Await(Keys("orders").TryPutExpiringAsync("week", "v", TimeSpan.FromDays(7)));
         Assert.Equal(2, Cluster.Await(BackUp()).Keys);
 
         Begin();
@@ -29,7 +29,7 @@ public sealed class ExpiringKeyTests : BackupStory
     {
         Begin(SimSettings.Of(3).WithCopies(
             "cache", group => group with { Durability = Durability.Memory, Commit = CommitRule.One, Reads = ReadGuard.Stale }));
-        Cluster.Await(Keys("cache").PutExpiringAsync("k1", "v", TimeSpan.FromSeconds(20)));
+        Cluster.Await(Keys("cache").TryPutExpiringAsync("k1", "v", TimeSpan.FromSeconds(20)));
         Cluster.Wait(1);
         Cluster["n1"].Stop();
         Cluster.Wait(18);
@@ -42,7 +42,7 @@ public sealed class ExpiringKeyTests : BackupStory
     public void A_purge_leaves_nothing_of_an_expired_key_that_an_operator_has_listed()
     {
         Begin();
-        Cluster.Await(Keys("stock").PutExpiringAsync("secret", "v", TimeSpan.FromSeconds(5)));
+        Cluster.Await(Keys("stock").TryPutExpiringAsync("secret", "v", TimeSpan.FromSeconds(5)));
         Assert.Single(Cluster.Await(Cluster["n3"].Admin.ListBacklogAsync("stock", BacklogList.Timers)));
         Cluster.Wait(10);
 

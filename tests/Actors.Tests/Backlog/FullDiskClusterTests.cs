@@ -60,12 +60,12 @@ public sealed class FullDiskClusterTests : EffectStory
     public void Keys_expire_and_a_backup_works_on_full_disks()
     {
         Begin();
-        Cluster.Await(Keys("orders").PutExpiringAsync("soon", "v", TimeSpan.FromSeconds(5)));
-        Cluster.Await(Keys("orders").PutAsync("kept", "v"));
+        Cluster.Await(Keys("orders").TryPutExpiringAsync("soon", "v", TimeSpan.FromSeconds(5)));
+        Cluster.Await(Keys("orders").TryPutAsync("kept", "v"));
         LeaveFree(0.9, "n1", "n2", "n3");
         Cluster.Wait(5);
 
-        Assert.True(Cluster.Await(Keys("orders").PutAsync("more", "v")).IsDiskFull);
+        Assert.True(Cluster.Await(Keys("orders").TryPutAsync("more", "v")).IsDiskFull);
         Assert.Equal(1, Cluster.Await(BackUp()).Keys);
     }
 

@@ -26,7 +26,7 @@ public sealed class NewGroupTests
     private static async Task<GroupReply> FirstReplyAsync(IReplicatedGroup group)
     {
         byte[] command = [(byte)TypedRequest.Command, .. JsonCodec.Default.Encode("after 1 note a")];
-        var reply = await group.SubmitAsync(command).ConfigureAwait(false);
+        var reply = await group.TrySubmitAsync(command).ConfigureAwait(false);
         return reply.Outcome is Outcome.Unavailable ? await FirstReplyAsync(group).ConfigureAwait(false) : reply;
     }
 }

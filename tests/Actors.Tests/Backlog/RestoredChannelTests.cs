@@ -54,10 +54,11 @@ public sealed class RestoredChannelTests : DiaryStory
     public void A_message_is_applied_once_when_the_backup_has_left_out_another_group()
     {
         StopFar();
-        Assert.Equal(["far"], BackUpUnconfirmed("near").LeftOut);
+        var backup = BackUpUnconfirmed("near");
+        Assert.Equal(["far"], backup.LeftOut);
         Begin(Diaries());
 
-        Cluster.Await(Restore());
+        Cluster.Await(Restore(new() { Backup = backup.Id }));
 
         Assert.Equal("a", NotesAfterRun("near"));
     }

@@ -98,13 +98,13 @@ public abstract class BackupStory : IDisposable
     /// <summary>The value or the error.</summary>
     private protected string Get(string name, string key = "k1")
     {
-        var read = Cluster.Await(Keys(name).GetAsync(key));
+        var read = Cluster.Await(Keys(name).TryGetAsync(key));
         return read.Error + read.Value.ToText();
     }
 
     private protected long Put(string name, string key, string value)
     {
-        var written = Cluster.Await(Keys(name).PutAsync(key, value));
+        var written = Cluster.Await(Keys(name).TryPutAsync(key, value));
         Assert.Equal("", written.Error);
         return written.Revision;
     }

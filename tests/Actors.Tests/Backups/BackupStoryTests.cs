@@ -33,7 +33,8 @@ public sealed class BackupStoryTests : BackupStory
         Assert.Equal(["lonely"], Bucket.Backups[1].LeftOut);
         Assert.Equal(good.Id, Cluster["n1"].Admin.BackupStatus.LastGoodId);
         Begin(Small);
-        Assert.Equal(["the backup lacks lonely"], Cluster.Await(Restore()).Warnings);
+        ShouldFail(Restore(), "the latest backup, .*, lacks lonely: name it or an earlier one with --backup .*");
+        Assert.Equal(["the backup lacks lonely"], Cluster.Await(Restore(new() { Backup = Bucket.Backups[1].Id })).Warnings);
         Cluster.ShouldRead("saved");
     }
 
@@ -194,7 +195,7 @@ public sealed class BackupStoryTests : BackupStory
     public void Only_new_chunks_are_uploaded_even_after_a_split()
     {
         Begin();
-        Cluster.Await(Task.WhenAll(Enumerable.Range(0, 500).Select(i => Keys("orders").PutAsync($"k{i}", "saved"))));
+        Cluster.Await(Task.WhenAll(Enumerable.Range(0, 500).Select(i => Keys("orders").TryPutAsync($"k{i}", "saved"))));
         var first = Cluster.Await(BackUp());
         Cluster.Await(Cluster["n1"].Admin.SplitAsync(new GroupId("orders.s1")));
 

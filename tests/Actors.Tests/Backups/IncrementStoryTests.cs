@@ -69,7 +69,7 @@ public sealed class IncrementStoryTests : IncrementStory
         NextPoint();
         var before = Points.Count;
 
-        Cluster.Await(Task.WhenAll(Enumerable.Range(0, 4).Select(key => Keys("orders").DeleteAsync($"k{key}"))));
+        Cluster.Await(Task.WhenAll(Enumerable.Range(0, 4).Select(key => Keys("orders").TryDeleteAsync($"k{key}"))));
         Cluster.Await(Cluster["n1"].Admin.SplitAsync(new GroupId("orders.s1")));
 
         Assert.Equal(["k4", "k5", "k6", "k7"], Bucket.EntriesOf(NextPoint().Id).Select(entry => entry.Key).Order());
@@ -133,7 +133,7 @@ public sealed class IncrementStoryTests : IncrementStory
         BeginWithIncrements(plan => plan with { RollUpAfter = 4 });
         Put("stock", "secret", "x");
         Save("kept");
-        Cluster.Await(Keys("stock").DeleteAsync("secret"));
+        Cluster.Await(Keys("stock").TryDeleteAsync("secret"));
         Cluster.Wait(1.5);
         Assert.Contains("secret", NotesOf(Cluster["n1"]), StringComparison.Ordinal);
         NextPoint();

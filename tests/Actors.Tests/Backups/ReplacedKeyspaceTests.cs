@@ -14,9 +14,9 @@ public sealed class ReplacedKeyspaceTests : BackupStory
     {
         var backup = BeginAndBackUp();
         Cluster.Write("later");
-        Cluster.Await(Keys("orders").DeleteAsync("k1"));
+        Cluster.Await(Keys("orders").TryDeleteAsync("k1"));
         foreach (var some in Enumerable.Range(0, 2_500).Chunk(100))     // more than one entry removes
-            Cluster.Await(Task.WhenAll(some.Select(i => Keys("orders").PutAsync($"junk{i}", ""))));
+            Cluster.Await(Task.WhenAll(some.Select(i => Keys("orders").TryPutAsync($"junk{i}", ""))));
         var last = Put("orders", "k2", "bad");
 
         Cluster.Await(Restore(Replacing(backup)));

@@ -199,7 +199,7 @@ public sealed class RestoreStoryTests : BackupStory
 
         async Task CountAsync(KeyValueClient keys)
         {
-            if (await keys.IncrementAsync("k1").ConfigureAwait(false) is { Outcome: Outcome.Ok } counted)
+            if (await keys.TryIncrementAsync("k1").ConfigureAwait(false) is { Outcome: Outcome.Ok } counted)
                 counts.Add(counted.Number);
         }
     }

@@ -16,7 +16,7 @@ public sealed class RestoreToTimeTests : IncrementStory
         BeginWithIncrements();
         Put("orders", "gone", "x");
         Save("early");
-        Cluster.Await(Keys("orders").DeleteAsync("gone"));
+        Cluster.Await(Keys("orders").TryDeleteAsync("gone"));
         var good = Save("good");
         var bad = Save("bad");
 

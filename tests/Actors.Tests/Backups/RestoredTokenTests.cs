@@ -30,7 +30,9 @@ public sealed class RestoredTokenTests : BackupStory
     public void A_token_confirms_only_a_write_that_the_backup_has(bool isSorted, string change)
     {
         BeginWithTwoShards(isSorted);
-        Cluster.Await(Task.WhenAll(Enumerable.Range(0, 100).Select(_ => Keys("orders").PutAsync("k00", "0"))));    // one shard is far ahead
+
+        // One shard is far ahead.
+        Cluster.Await(Task.WhenAll(Enumerable.Range(0, 100).Select(_ => Keys("orders").TryPutAsync("k00", "0"))));
         Increment("saved");
         var backup = Cluster.Await(BackUp());
         Increment("lost");
@@ -81,14 +83,15 @@ public sealed class RestoredTokenTests : BackupStory
         Assert.All(PutAll(), result => Assert.True(result.MayBeUndone));
 
         List<WriteResult> PutAll() =>
-            [.. tokens.SelectMany(some => Cluster.Await(Task.WhenAll(some.Select(each => Keys("orders").PutAsync("k", "", token: each)))))];
+            [.. tokens.SelectMany(some =>
+                Cluster.Await(Task.WhenAll(some.Select(each => Keys("orders").TryPutAsync("k", "", token: each)))))];
     }
 
     [Fact, Gate]
     public void A_backup_of_an_earlier_release_or_of_another_cluster_proves_nothing()
     {
         BeginWithTwoShards(isSorted: false);
-        Cluster.Await(Task.WhenAll(Enumerable.Range(0, 100).Select(i => Keys("orders").PutAsync($"other{i}", ""))));
+        Cluster.Await(Task.WhenAll(Enumerable.Range(0, 100).Select(i => Keys("orders").TryPutAsync($"other{i}", ""))));
         var foreign = Cluster.Await(BackUp());
         BeginWithTwoShards(isSorted: false);
         Increment("first");
@@ -131,7 +134,7 @@ public sealed class RestoredTokenTests : BackupStory
     public void A_backup_from_before_an_accepted_loss_proves_nothing_because_revisions_repeat()
     {
         Begin(SimSettings.Of(4).WithMembers("stock", [new NodeId("n4")], group => group with { MinInView = 1 }));
-        Cluster.Await(Task.WhenAll(Enumerable.Range(0, 100).Select(_ => Keys("stock").PutAsync("k", ""))));
+        Cluster.Await(Task.WhenAll(Enumerable.Range(0, 100).Select(_ => Keys("stock").TryPutAsync("k", ""))));
         Cluster.Await(BackUp());
         Cluster["n4"].StartEmpty();
         Cluster["n2"].Start();      // the session of its client is lost
@@ -174,7 +177,7 @@ public sealed class RestoredTokenTests : BackupStory
         Cluster.Wait(5);
     }
 
-    private void Empty(string group) => Cluster.Await(Task.WhenAll(Names.Select(key => Keys(group).DeleteAsync(key))));
+    private void Empty(string group) => Cluster.Await(Task.WhenAll(Names.Select(key => Keys(group).TryDeleteAsync(key))));
 
     private BackupSummary Replace(BackupSummary backup) =>
         Cluster.Await(Restore(new() { Selection = Orders, Backup = backup.Id, Replace = true }));
@@ -182,7 +185,7 @@ public sealed class RestoredTokenTests : BackupStory
     /// <summary>Increments each key with a token of its own, and returns the different answers.</summary>
     private string Increment(string token, string name = "orders")
     {
-        var writes = Names.Select(key => Keys(name).IncrementAsync(key, token: Encoding.UTF8.GetBytes($"{token} {key}")));
+        var writes = Names.Select(key => Keys(name).TryIncrementAsync(key, token: Encoding.UTF8.GetBytes($"{token} {key}")));
         var answers = Cluster.Await(Task.WhenAll(writes)).Select(result => result switch
         {
             { Outcome: Outcome.Ok } => Confirmed,

@@ -140,8 +140,8 @@ public sealed class SharedTargetStoryTests : BackupStory
         BeginFrom(production);
         if (isStagingFirst)
             Save("real");
-        foreach (var entry in Cluster.Await(Keys("stock").ScanAsync("")).Entries)
-            Cluster.Await(Keys("stock").DeleteAsync(entry.Key.ToText()));
+        foreach (var entry in Cluster.Await(Keys("stock").TryScanAsync("")).Entries)
+            Cluster.Await(Keys("stock").TryDeleteAsync(entry.Key.ToText()));
         var emptied = Cluster.Await(BackUp());
 
         Assert.Equal(emptied.Id, Cluster.Await(Restore(Stock with { As = "own" })).Id);

@@ -63,7 +63,7 @@ internal sealed class TimelineWorld(long seed = 1) : IDisposable
     /// <summary>Writes the value, and returns an increment that has it.</summary>
     public Manifest Save(string value)
     {
-        Assert.Equal("", Cluster.Await(Keys.PutAsync("key", value)).Error);
+        Assert.Equal("", Cluster.Await(Keys.TryPutAsync("key", value)).Error);
         var running = PointOrder.NumberOf(Increments().LastGoodId) + 1;
         Cluster.Require("An Increment Succeeds", Waiting, TimeSpan.FromSeconds(30));
         var (path, file) = Bucket.Files.Single(each => each.Key.EndsWith($"{Increments().LastGoodId}.json", StringComparison.Ordinal));
@@ -77,7 +77,7 @@ internal sealed class TimelineWorld(long seed = 1) : IDisposable
     public BackupSummary BackUp(TimeSpan? keep = null) => Cluster.Await(Admin.BackupAsync(Admin.Backups!, new() { Keep = keep }));
 
     /// <summary>The value, or why the cluster waits for its restore.</summary>
-    public string Read() => Admin.BackupStatus.AwaitedRestore is [_, ..] why ? why : Cluster.Await(Keys.GetAsync("key")).Value.ToText();
+    public string Read() => Admin.BackupStatus.AwaitedRestore is [_, ..] why ? why : Cluster.Await(Keys.TryGetAsync("key")).Value.ToText();
 
     /// <summary>Starts an empty cluster with these settings. Returns its value, or the refusal.</summary>
     public string RestoreInNewCluster(RestoreOptions options)

@@ -130,7 +130,7 @@ public sealed class AllNodesTests
         Assert.Equal(delivered, cluster.Await(HearAsync(GroupAt(cluster["n1"]), delivered, BroadcastCursor.Start))[^1].Sequence);
 
         async Task SendAsync() =>
-            results.Add((await GroupAt(leaving).BroadcastAsync(new byte[1]).ConfigureAwait(false)).Result);
+            results.Add((await GroupAt(leaving).TryBroadcastAsync(new byte[1]).ConfigureAwait(false)).Result);
     }
 
     [Fact, Gate]
@@ -161,7 +161,7 @@ public sealed class AllNodesTests
         using var cluster = Create(SettingsOf("fifo"));
         var alone = cluster.Add("n1");
 
-        var (result, _) = cluster.Await(GroupAt(alone).BroadcastAsync(new byte[1]));
+        var (result, _) = cluster.Await(GroupAt(alone).TryBroadcastAsync(new byte[1]));
 
         Assert.Equal(BroadcastResult.NotAMember, result);
         Assert.StartsWith("n1 hears nothing of broadcast group 'news' until it has joined", TroubleAt(alone), StringComparison.Ordinal);
@@ -201,7 +201,7 @@ public sealed class AllNodesTests
         var groups = cluster.Running.Select(GroupAt).ToList();
         var listeners = groups.ConvertAll(group => HearAsync(group, groups.Count));
 
-        var sent = cluster.Await(Task.WhenAll(groups.Select(group => group.BroadcastAsync(new byte[1]))));
+        var sent = cluster.Await(Task.WhenAll(groups.Select(group => group.TryBroadcastAsync(new byte[1]))));
 
         Assert.All(sent, each => Assert.Equal(BroadcastResult.Delivered, each.Result));
         var heard = cluster.Await(Task.WhenAll(listeners));

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Actors.Broadcast;
 using CsCheck;
@@ -204,14 +203,40 @@ public sealed class SubscriptionTests
     }
 
     [Fact]
-    public void The_text_of_a_cursor_is_a_number_that_JavaScript_reads_exactly() =>
-        Gen.Select(Gen.Long[1, long.MaxValue], Gen.Long[0, 9_999_999_999]).Sample((incarnation, position) =>
+    public void The_text_of_a_cursor_keeps_both_of_its_parts() =>
+        Gen.Select(Gen.Long[1, long.MaxValue], Gen.Long[0, long.MaxValue]).Sample((incarnation, position) =>
         {
-            var cursor = new BroadcastCursor(BroadcastCursor.RunOf(incarnation), position);
+            var cursor = new BroadcastCursor(BroadcastCursor.RunOf(new ParticipantId(N(1), incarnation)), position);
 
             Assert.Equal(cursor, BroadcastCursor.Parse($"{cursor}"));
-            Assert.InRange(long.Parse($"{cursor}", CultureInfo.InvariantCulture), position + 1, 1L << 53);
         });
+
+    [Theory]
+    [InlineData(1, 799_999)]
+    [InlineData(1, 1)]
+    [InlineData(2, 0)]
+    public void A_cursor_of_another_incarnation_or_member_gets_a_gap_and_all_kept_messages(int node, long distance)
+    {
+        using var story = new BroadcastStory(new BroadcastSpec(), nodes: 1);
+        Send(story, 3);
+        var own = Take(story, Subscribe(story, BroadcastCursor.Start), 1)[0].Id.Origin;
+        var cursor = new BroadcastCursor(BroadcastCursor.RunOf(new ParticipantId(N(node), own.Incarnation + distance)), Position: 2);
+
+        var items = Take(story, Subscribe(story, BroadcastCursor.Parse($"{cursor}")), 4);
+
+        Assert.Equal(["missed 1", "n1.1", "n1.2", "n1.3"], items.Select(Line));
+    }
+
+    [Fact]
+    public void A_saved_cursor_of_16_digits_gets_a_gap_and_all_kept_messages()
+    {
+        using var story = new BroadcastStory(new BroadcastSpec(), nodes: 1);
+        Send(story, 3);
+
+        var items = Take(story, Subscribe(story, BroadcastCursor.Parse("4217650000000002")), 4);
+
+        Assert.Equal(["missed 1", "n1.1", "n1.2", "n1.3"], items.Select(Line));
+    }
 
     [Theory]
     [InlineData("")]

@@ -146,7 +146,7 @@ public sealed class CatalogStoryTests : IDisposable
         RestartAll();
 
         Assert.Equal(Applier.Deleted.Text, Get(Keys("n2")));
-        Assert.Equal(Applier.Deleted.Text, cluster.Await(Keys("n2").PutAsync("k", "new")).Error);
+        Assert.Equal(Applier.Deleted.Text, cluster.Await(Keys("n2").TryPutAsync("k", "new")).Error);
     }
 
     [Theory, Gate]
@@ -207,7 +207,7 @@ public sealed class CatalogStoryTests : IDisposable
         Create("members");
         Put(new KeyValueClient(second.Connect(Carts)), "one");
         Put(new KeyValueClient(second.Connect(Carts)), "two");
-        var written = cluster.Await(new KeyValueClient(first.Connect(Carts)).PutAsync("k", "mine"));
+        var written = cluster.Await(new KeyValueClient(first.Connect(Carts)).TryPutAsync("k", "mine"));
 
         Assert.Equal(written.Outcome is Outcome.Ok ? "mine" : "two", Get(Keys("n2")));
         Assert.Contains("plan it again", Failure(_catalogs["n1"].Deletions.DeleteAsync(plan)).Message, StringComparison.Ordinal);
@@ -327,8 +327,8 @@ public sealed class CatalogStoryTests : IDisposable
 
             foreach (var (name, each) in _catalogs.Where(each => each.Value.Find(plan.Name, plan.IsKeyspace) is not null))
             {
-                reads.Add(($"{each.Find(plan.Name, plan.IsKeyspace)!.Generation}", Keys(name).GetAsync("k")));
-                _ = Keys(name).PutAsync("k", reads[^1].Generation);
+                reads.Add(($"{each.Find(plan.Name, plan.IsKeyspace)!.Generation}", Keys(name).TryGetAsync("k")));
+                _ = Keys(name).TryPutAsync("k", reads[^1].Generation);
             }
 
             cluster.Wait(3 * Math.Pow(random.NextDouble(), 3));
@@ -400,7 +400,7 @@ public sealed class CatalogStoryTests : IDisposable
 
     private WriteResult Put(KeyValueClient keys, string value)
     {
-        var written = _cluster.Await(keys.PutAsync("k", value));
+        var written = _cluster.Await(keys.TryPutAsync("k", value));
         Assert.Equal((Outcome.Ok, ""), (written.Outcome, written.Error));
         return written;
     }
@@ -408,7 +408,7 @@ public sealed class CatalogStoryTests : IDisposable
     /// <summary>The value or the error.</summary>
     private string Get(KeyValueClient keys)
     {
-        var read = _cluster.Await(keys.GetAsync("k"));
+        var read = _cluster.Await(keys.TryGetAsync("k"));
         return read.Error + read.Value.ToText();
     }
 

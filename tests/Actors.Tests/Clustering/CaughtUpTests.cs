@@ -20,7 +20,7 @@ public sealed class CaughtUpTests
         cluster["n3"].Stop();
         cluster.Wait(10);
         var keys = new KeyValueClient(cluster["n1"].Node.ClientOf(Stock));
-        var last = Enumerable.Range(0, 60).Max(i => cluster.Await(keys.PutAsync($"k{i}", new string('x', 60_000))).Revision);
+        var last = Enumerable.Range(0, 60).Max(i => cluster.Await(keys.TryPutAsync($"k{i}", new string('x', 60_000))).Revision);
         cluster.Simulation.Network.Faults = new() { MinDelay = TimeSpan.FromMilliseconds(20), MaxDelay = TimeSpan.FromMilliseconds(20) };
 
         if (hasNewDisk)

@@ -84,7 +84,7 @@ public sealed class ClientNodeStoryTests : IDisposable
         for (var number = 1; number <= 1_000; number++)
         {
             var stock = new KeyValueClient(pod.Client.Node.Replication.Group(Stock));
-            Assert.Equal(number, _cluster.Await(stock.IncrementAsync("count"u8.ToArray())).Number);
+            Assert.Equal(number, _cluster.Await(stock.TryIncrementAsync("count"u8.ToArray())).Number);
             _cluster.Await(pod.Client.StopAsync());
             Replace(pod);
         }
@@ -103,7 +103,7 @@ public sealed class ClientNodeStoryTests : IDisposable
         Assert.Equal("the cluster has no group 'stok', or it has not begun", ErrorOf(replication.Group(new GroupId("stok"))));
         Assert.Equal("the cluster has no keyspace 'odrers'", ErrorOf(replication.Keyspace("odrers").Keys));
 
-        string ErrorOf(IReplicatedGroup group) => _cluster.Await(new KeyValueClient(group).GetAsync("k"u8.ToArray())).Error;
+        string ErrorOf(IReplicatedGroup group) => _cluster.Await(new KeyValueClient(group).TryGetAsync("k"u8.ToArray())).Error;
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class ClientNodeStoryTests : IDisposable
     {
         _cluster.Begin();
         var stok = new KeyValueClient(Pod("n1").Client.Node.Replication.Group(new GroupId("stok")));
-        _cluster.Await(stok.GetAsync("k"u8.ToArray()));
+        _cluster.Await(stok.TryGetAsync("k"u8.ToArray()));
         var visits = 0;
         _cluster.Simulation.Network.Drops = (_, message) =>
         {
@@ -207,7 +207,7 @@ public sealed class ClientNodeStoryTests : IDisposable
     {
         var replication = pod.Client.Node.Replication;
         var counts = _cluster.Settings.Groups.Select(group => replication.Group(group.Id)).Append(replication.Keyspace("orders").Keys)
-            .Select(group => new KeyValueClient(group).IncrementAsync("count"u8.ToArray()));
+            .Select(group => new KeyValueClient(group).TryIncrementAsync("count"u8.ToArray()));
         return [.. _cluster.Await(Task.WhenAll(counts)).Select(sum => sum.Outcome is Outcome.Ok ? $"{sum.Number}" : sum.Error).Distinct()];
     }
 }

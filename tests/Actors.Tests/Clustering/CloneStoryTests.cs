@@ -65,7 +65,7 @@ public sealed class CloneStoryTests : IDisposable
 
         var clone = cluster.Clone([cluster["n1"]], Staging)[0];
 
-        Assert.NotEqual(Outcome.Ok, cluster.Await(StockAt(clone).PutAsync("k0"u8.ToArray(), "staging"u8.ToArray())).Outcome);
+        Assert.NotEqual(Outcome.Ok, cluster.Await(StockAt(clone).TryPutAsync("k0"u8.ToArray(), "staging"u8.ToArray())).Outcome);
         ShouldOfferChoice(clone);
         cluster.ShouldRead("production");
     }
@@ -261,7 +261,7 @@ public sealed class CloneStoryTests : IDisposable
 
     private List<SimMember> Clone(int count) => _cluster.Clone(_production[..count], Staging);
 
-    private Outcome WriteAt(SimMember node) => _cluster.Await(StockAt(node).PutAsync("k0"u8.ToArray(), "staging"u8.ToArray())).Outcome;
+    private Outcome WriteAt(SimMember node) => _cluster.Await(StockAt(node).TryPutAsync("k0"u8.ToArray(), "staging"u8.ToArray())).Outcome;
 
     private List<SimMember> CloneBehindFirewall(int count)
     {

@@ -77,7 +77,7 @@ public sealed class ClusterAdminTests
     public Task A_loss_is_accepted_at_another_node_and_only_without_a_primary() => WithCluster(cluster =>
     {
         var keys = new KeyValueClient(cluster[Names[3]].Connect(Group));
-        Assert.Equal(Outcome.Ok, cluster.Await(keys.PutAsync("apples", "7")).Outcome);
+        Assert.Equal(Outcome.Ok, cluster.Await(keys.TryPutAsync("apples", "7")).Outcome);
         cluster.Fails(Outcome.Failed, "there is no loss to accept", cluster.Admin.PlanLossAsync(Group));
         CrashTwoMembers(cluster);
         cluster.Fails(Outcome.Failed, "these nodes have one: n3", cluster.Admin.PlanLossAsync(Group, Names[0]));
@@ -88,7 +88,7 @@ public sealed class ClusterAdminTests
         cluster.Await(cluster.Admin.AcceptLossAsync(plan));
 
         Assert.Single(cluster.PrimaryOf(Group).Losses);
-        Assert.Equal("7", cluster.Await(keys.GetAsync("apples")).Value.ToText());
+        Assert.Equal("7", cluster.Await(keys.TryGetAsync("apples")).Value.ToText());
         cluster.Fails(Outcome.Failed, "has a primary", cluster.Admin.AcceptLossAsync(plan));
     });
 

@@ -26,7 +26,7 @@ internal static class ClusterStory
     {
         foreach (var client in ClientsOf(cluster.Running.First()))
         {
-            var results = cluster.Await(Task.WhenAll(Keys.Select(key => client.PutAsync(key, Encoding.UTF8.GetBytes(value)))));
+            var results = cluster.Await(Task.WhenAll(Keys.Select(key => client.TryPutAsync(key, Encoding.UTF8.GetBytes(value)))));
             Assert.All(results, result => Assert.Equal((Outcome.Ok, ""), (result.Outcome, result.Error)));
         }
     }
@@ -34,7 +34,7 @@ internal static class ClusterStory
     /// <summary>Each running node must read this value under the keys of <see cref="Write"/>.</summary>
     public static void ShouldRead(this SimCluster cluster, string value)
     {
-        var reads = cluster.Running.SelectMany(ClientsOf).SelectMany(client => Keys.Select(key => client.GetAsync(key)));
+        var reads = cluster.Running.SelectMany(ClientsOf).SelectMany(client => Keys.Select(key => client.TryGetAsync(key)));
         var results = cluster.Await(Task.WhenAll(reads));
         Assert.Equal([value], results.Select(read => read.Error + Encoding.UTF8.GetString(read.Value.Span)).Distinct());
     }

@@ -55,13 +55,13 @@ public sealed class DeadMemberStoryTests
         cluster.Await(survivor.Admin.DecommissionAsync([dead.Name], isDead: true));
         cluster.Require("The Group Continues", () => cluster.Await(PutAsync(survivor, "a", "new")).Outcome is Outcome.Ok ? null : "down");
 
-        Assert.NotEqual(Outcome.Ok, cluster.Await(KeysOf(dead).GetAsync("k0"u8.ToArray())).Outcome);
+        Assert.NotEqual(Outcome.Ok, cluster.Await(KeysOf(dead).TryGetAsync("k0"u8.ToArray())).Outcome);
         Assert.NotEqual(Outcome.Ok, cluster.Await(PutAsync(dead, "k0", "ghost")).Outcome);
         cut.End();
         cluster.Require("The Dead Node Is Refused", () => dead.Refusal is null ? "it runs" : null);
         cluster.Settle();
         cluster.ShouldRead("kept");
-        Assert.Equal("new"u8.ToArray(), cluster.Await(KeysOf(survivor).GetAsync("a"u8.ToArray())).Value.ToArray());
+        Assert.Equal("new"u8.ToArray(), cluster.Await(KeysOf(survivor).TryGetAsync("a"u8.ToArray())).Value.ToArray());
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class DeadMemberStoryTests
 
     private static KeyValueClient KeysOf(SimMember node) => new(node.Node.Replication.Group(Stock));
 
-    private static Task<WriteResult> PutAsync(SimMember node, string key, string value) => KeysOf(node).PutAsync(key, value);
+    private static Task<WriteResult> PutAsync(SimMember node, string key, string value) => KeysOf(node).TryPutAsync(key, value);
 
     private static SimCluster WithoutThirdNode(int seed, SimSettings settings)
     {

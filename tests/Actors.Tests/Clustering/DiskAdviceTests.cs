@@ -44,7 +44,7 @@ public sealed class DiskAdviceTests
         using var cluster = new SimCluster(1, SimSettings.Of(3).WithCopies("stock", group => group with { Protocol = protocol })).Begin();
         cluster["n2"].Machine.Disk.Stall(TimeSpan.FromHours(1));
         cluster["n3"].Machine.Disk.Stall(TimeSpan.FromHours(1));
-        _ = new KeyValueClient(cluster["n1"].Node.Replication.Group(Stock)).PutAsync("a", "1");
+        _ = new KeyValueClient(cluster["n1"].Node.Replication.Group(Stock)).TryPutAsync("a", "1");
         cluster.Wait(20);
 
         var troubles = cluster.Await(cluster["n1"].Admin.ExamineAsync()).Troubles;

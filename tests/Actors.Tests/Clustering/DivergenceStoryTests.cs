@@ -215,7 +215,7 @@ public sealed class DivergenceStoryTests : BackupStory
         var node = Cluster["n1"].Node;
         var group = name == "orders" ? node.Balancers[0].Keyspace.Keys : node.Replication.Group(new GroupId(name));
         var command = new KeyValueCommand { Op = KeyValueOp.Put, Key = Encoding.UTF8.GetBytes(key), Value = Encoding.UTF8.GetBytes(value) };
-        return Cluster.Await(group.SubmitAsync(KeyValueCodec.WriteCommand(command))).Index;
+        return Cluster.Await(group.TrySubmitAsync(KeyValueCodec.WriteCommand(command))).Index;
     }
 
     private ClusterReport Examine() => Cluster.Await(Cluster["n2"].Admin.ExamineAsync());

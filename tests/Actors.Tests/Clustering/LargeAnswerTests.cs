@@ -54,7 +54,7 @@ public sealed class LargeAnswerTests : IDisposable
         {
             var groups = _cluster.Settings.Groups.Select(group => node.Group(group.Id));
             foreach (var group in groups.Append(node.Keyspace("orders").Of("key"u8.ToArray())))
-                AssertAnswered(length, group.QueryAsync(BitConverter.GetBytes(length), mode));
+                AssertAnswered(length, group.TryQueryAsync(BitConverter.GetBytes(length), mode));
         }
     }
 
@@ -176,7 +176,7 @@ public sealed class LargeAnswerTests : IDisposable
     private NodeId Primary() => _cluster.Await(_cluster["n1"].Admin.StatusAsync(Plain)).Single(ReplicaStatus.Leads).Node;
 
     private Task<GroupReply> Ask(int length, double seconds = 20) =>
-        _pod.Client.Node.Replication.Group(Plain).QueryAsync(BitConverter.GetBytes(length), timeout: TimeSpan.FromSeconds(seconds));
+        _pod.Client.Node.Replication.Group(Plain).TryQueryAsync(BitConverter.GetBytes(length), timeout: TimeSpan.FromSeconds(seconds));
 
     private List<Task<GroupReply>> AskMany(int count, int length) => [.. Enumerable.Range(0, count).Select(_ => Ask(length))];
 

@@ -58,8 +58,32 @@ public sealed class LaterGroupsStoryTests : IDisposable
             _cluster[node].Stop();
         _cluster.Wait(10);
 
-        var put = new KeyValueClient(Last.Node.Replication.Group(new GroupId("chain"))).PutAsync("k", "v");
+        var put = new KeyValueClient(Last.Node.Replication.Group(new GroupId("chain"))).TryPutAsync("k", "v");
         Assert.Equal(writes, _cluster.Await(put).Outcome is Outcome.Ok);
+    }
+
+    [Theory, Gate]
+    [InlineData("", false)]
+    [InlineData("min-in-view = 1", true)]
+    public void A_chain_that_began_on_one_node_writes_to_one_of_three_copies_only_on_request(string setting, bool writes)
+    {
+        Begin(1, "", added: 0, first: $"groups.chain {{ protocol = chain \n {setting} }}");
+        ShouldServe("alone");
+        foreach (var node in (string[])["x1", "x2", "x3", "x4"])
+            _cluster.Add(node);
+        _cluster.Settle();
+        var stopped = _cluster.NodesOf("chain").Split(' ')[..2];
+
+        foreach (var node in stopped)
+            _cluster[node].Stop();
+        _cluster.Wait(10);
+
+        var put = new KeyValueClient(Last.Node.Replication.Group(new GroupId("chain"))).TryPutAsync("k", "v");
+        Assert.Equal(writes, _cluster.Await(put).Outcome is Outcome.Ok);
+        Assert.Equal(writes, !Troubles().Exists(line => line.Contains("has 1 of at least 2 members", StringComparison.Ordinal)));
+        _cluster[stopped[0]].Start();
+        _cluster[stopped[1]].Start();
+        ShouldServe("again");
     }
 
     [Fact]
@@ -220,7 +244,7 @@ public sealed class LaterGroupsStoryTests : IDisposable
         var members = _cluster.Await(NewsAt(Last).MembersAsync()).Members.Select(member => NewsAt(_cluster[member.Node.Value])).ToList();
         Assert.Equal(3, members.Count);
         var heard = members.ConvertAll(NextAsync);
-        var (_, id) = _cluster.Await(members[^1].BroadcastAsync(new byte[1]));
+        var (_, id) = _cluster.Await(members[^1].TryBroadcastAsync(new byte[1]));
         Assert.All(_cluster.Await(Task.WhenAll(heard)), delivered => Assert.Equal(id, delivered.Id));
     }
 

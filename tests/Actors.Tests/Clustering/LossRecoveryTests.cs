@@ -130,7 +130,7 @@ public sealed class LossRecoveryTests
         foreach (var key in Enumerable.Range(0, 20).Select(number => new[] { (byte)('a' + number) }))
         {
             var keys = new KeyValueClient(cluster["n1"].Node.Replication.Keyspace("orders").Keys);
-            Assert.Equal(Outcome.Ok, cluster.Await(keys.PutAsync(key, key)).Outcome);
+            Assert.Equal(Outcome.Ok, cluster.Await(keys.TryPutAsync(key, key)).Outcome);
         }
     }
 

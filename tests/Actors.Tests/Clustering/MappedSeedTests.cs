@@ -79,7 +79,7 @@ public sealed class MappedSeedTests : IDisposable
     private List<string> Count(SimClientNode pod)
     {
         var groups = _cluster.Settings.Groups.Select(group => new KeyValueClient(pod.Client.Node.Replication.Group(group.Id)));
-        var sums = _cluster.Await(Task.WhenAll(groups.Select(group => group.IncrementAsync("count"u8.ToArray()))));
+        var sums = _cluster.Await(Task.WhenAll(groups.Select(group => group.TryIncrementAsync("count"u8.ToArray()))));
         return [.. sums.Select(sum => sum.Outcome is Outcome.Ok ? "" : sum.Error)];
     }
 

@@ -60,7 +60,7 @@ public sealed class OutsideClientStoryTests
         var client = new KeyValueClient(outsider.Connect(Stock));
         for (var step = 1; step <= 20; step++)
         {
-            Assert.Equal(step, cluster.Await(client.IncrementAsync("steps")).Number);
+            Assert.Equal(step, cluster.Await(client.TryIncrementAsync("steps")).Number);
             answering.Add(last);
         }
 

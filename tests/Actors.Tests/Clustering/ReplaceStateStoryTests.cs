@@ -266,7 +266,7 @@ public sealed class ReplaceStateStoryTests : BackupStory
 
     private void WriteAt(string node)
     {
-        _writes.Add(Keys(Name, node).PutAsync($"key{_writes.Count}", "confirmed"));
+        _writes.Add(Keys(Name, node).TryPutAsync($"key{_writes.Count}", "confirmed"));
         Cluster.Wait(0.02);
     }
 

@@ -203,7 +203,7 @@ public sealed class RetiredGroupStoryTests : BackupStory
 
         Assert.Equal("", Get("old"));
         Assert.True(Put("old", "k1", "second") > revision);
-        Assert.Equal("second", Cluster.Await(early.GetAsync("k1")).Value.ToText());
+        Assert.Equal("second", Cluster.Await(early.TryGetAsync("k1")).Value.ToText());
         Cluster.Await(BackUp());
         Release(Without, "n1", "n2", "n3");
         Cluster.Await(Delete());

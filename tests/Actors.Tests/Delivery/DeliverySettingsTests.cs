@@ -10,7 +10,10 @@ public sealed class DeliverySettingsTests
     [Fact]
     public void An_error_is_one_line_with_the_setting_and_the_right_value()
     {
-        Refused(s => s with { Guarantee = Guarantee.EffectivelyOnce }, "EffectivelyOnce needs Level Processed, is Delivered");
+        Refused(s => s with { Guarantee = Guarantee.EffectivelyOnce }, "EffectivelyOnce needs Level Processed, is not set");
+        Refused(
+            s => s with { Guarantee = Guarantee.EffectivelyOnce, Level = AckLevel.Delivered },
+            "EffectivelyOnce needs Level Processed, is Delivered");
         Refused(s => s with { Guarantee = (Guarantee)9 }, "Guarantee 9 is unknown: AtMostOnce, AtLeastOnce or EffectivelyOnce");
         Refused(s => s with { Level = 0 }, "Level 0 is unknown");
         Refused(s => s with { Overflow = 0 }, "Overflow 0 is unknown");
@@ -31,6 +34,10 @@ public sealed class DeliverySettingsTests
         Refused(s => s with { ForgetAfter = TimeSpan.Zero }, "ForgetAfter must be above 0");
         Refused(s => s with { MaxReceiverBytes = 1 }, "MaxReceiverBytes must be at least WindowBytes");
     }
+
+    [Fact]
+    public void A_sender_of_at_most_once_needs_no_level() =>
+        Assert.Null(new DeliverySettings { Guarantee = Guarantee.AtMostOnce }.ValidatedForSender().Level);
 
     private static void Refused(Func<DeliverySettings, DeliverySettings> change, string line)
     {

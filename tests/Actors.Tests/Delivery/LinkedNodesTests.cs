@@ -130,7 +130,7 @@ public sealed class LinkedNodesTests : IAsyncLifetime
     {
         links.Store = store;
         links.UniqueSenderNames = isUnique;
-        links.AddSender<Orders>("desk", PayloadCodec.Bytes, to);
+        links.AddSender<Orders>("desk", PayloadCodec.Bytes, to, new DeliverySettings { Level = AckLevel.Delivered });
     });
 
     // The second call shows that the parts of a program can each add their links.

@@ -9,6 +9,7 @@ public sealed class SenderRefTests : IDisposable
     private const string Receiver = "akka://shop/user/orders";
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
+    private static readonly DeliverySettings Settings = new() { Level = AckLevel.Delivered };
 
     private readonly ActorSystem _system = ActorSystem.Create("shop", ActorsConfig.Default);
 
@@ -21,7 +22,7 @@ public sealed class SenderRefTests : IDisposable
         var arrived = new TaskCompletionSource<object>(TaskCreationOptions.RunContinuationsAsynchronously);
         var delivery = new ReliableDelivery(_system);
         delivery.Receiver("orders", _system.ActorOf(Props.Create(() => new Clerk(arrived))), PayloadCodec.Bytes);
-        var sender = delivery.Sender("desk", Receiver, PayloadCodec.Of<byte[]>(EncodeLate, payload => payload.ToArray()));
+        var sender = delivery.Sender("desk", Receiver, PayloadCodec.Of<byte[]>(EncodeLate, payload => payload.ToArray()), Settings);
         byte[] buffer = [1];
 
         await Assert.ThrowsAsync<AskTimeoutException>(() => sender.Ask(isBare ? buffer : new Send(buffer), TimeSpan.FromMilliseconds(1)));
@@ -41,7 +42,7 @@ public sealed class SenderRefTests : IDisposable
     public async Task A_sender_is_found_watched_and_stopped_like_any_actor()
     {
         var delivery = new ReliableDelivery(_system);
-        var sender = delivery.Sender("desk", Receiver, PayloadCodec.Bytes);
+        var sender = delivery.Sender("desk", Receiver, PayloadCodec.Bytes, Settings);
         using var watcher = Akka.Actor.Inbox.Create(_system);
         watcher.Watch(sender);
         Assert.Equal(sender, await _system.ActorSelection(sender.Path).ResolveOne(Limit));
@@ -49,7 +50,7 @@ public sealed class SenderRefTests : IDisposable
         _system.Stop(sender);
 
         Assert.Equal(sender, Assert.IsType<Terminated>(await watcher.ReceiveAsync(Limit)).ActorRef);
-        Assert.True(await delivery.Sender("other", Receiver, PayloadCodec.Bytes).GracefulStop(Limit));
+        Assert.True(await delivery.Sender("other", Receiver, PayloadCodec.Bytes, Settings).GracefulStop(Limit));
     }
 
     [Fact]

@@ -14,9 +14,9 @@ public sealed class ExpiryStoryTests
     {
         var group = new DirectGroup();
         var (map, rows) = (new KeyValueClient(group), ((IHasBacklog)new KeyValueMachine()).Rows!);
-        await map.PutExpiringAsync("a", "", TimeSpan.FromSeconds(1));
-        var due = (await map.GetWithExpiryAsync("a")).ExpiresAt!.Value.ToUnixTimeMilliseconds();
-        await map.CommitAsync(new KeyValueTransaction().Expire("a", TimeSpan.FromMilliseconds(1001)));
+        await map.TryPutExpiringAsync("a", "", TimeSpan.FromSeconds(1));
+        var due = (await map.TryGetWithExpiryAsync("a")).ExpiresAt!.Value.ToUnixTimeMilliseconds();
+        await map.TryCommitAsync(new KeyValueTransaction().Expire("a", TimeSpan.FromMilliseconds(1001)));
 
         Assert.Equal([0, 1, 0], [Fire(due), Fire(due + 1), Fire(due + 1)]);
 
@@ -34,7 +34,7 @@ public sealed class ExpiryStoryTests
         using var cluster = new SimCluster(seed: 1, SimSettings.Of(3).WithCopies("first").WithCopies("copy")).Begin();
         var (replication, admin) = (cluster["n1"].Node.Replication, cluster["n1"].Admin);
         foreach (var key in (string[])["a", "b"])
-            Assert.True(cluster.Await(Map("first").PutExpiringAsync(key, new string('x', 65_536), TimeSpan.FromSeconds(10))).Changed);
+            Assert.True(cluster.Await(Map("first").TryPutExpiringAsync(key, new string('x', 65_536), TimeSpan.FromSeconds(10))).Changed);
         using var file = new MemoryStream();
         cluster.Await(replication.BackupAsync(new GroupId("first"), file, default));
         file.Position = 0;
@@ -51,7 +51,7 @@ public sealed class ExpiryStoryTests
         string KeysLater(string name)
         {
             cluster.Wait(11);
-            return string.Concat(cluster.Await(Map(name).ScanAsync("", keysOnly: true)).Entries.Select(entry => entry.Key.ToText()));
+            return string.Concat(cluster.Await(Map(name).TryScanAsync("", keysOnly: true)).Entries.Select(entry => entry.Key.ToText()));
         }
     }
 }

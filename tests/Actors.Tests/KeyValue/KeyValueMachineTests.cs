@@ -16,49 +16,49 @@ public sealed class KeyValueMachineTests
     [Fact]
     public async Task A_put_gives_the_key_the_index_of_its_command_as_revision()
     {
-        await _client.PutAsync("other", "x");
-        var put = await _client.PutAsync("k", "v");
+        await _client.TryPutAsync("other", "x");
+        var put = await _client.TryPutAsync("k", "v");
         Assert.Equal((true, false, 2L, 2L), (put.Changed, put.ConditionFailed, put.Revision, put.Index));
-        var got = await _client.GetAsync("k");
+        var got = await _client.TryGetAsync("k");
         Assert.Equal((true, "v", 2L), (got.Found, got.Value.ToText(), got.Revision));
     }
 
     [Fact]
     public async Task A_missing_key_is_not_found_and_an_empty_value_is_a_value()
     {
-        var missing = await _client.GetAsync("k");
+        var missing = await _client.TryGetAsync("k");
         Assert.Equal((Outcome.Ok, false, 0L), (missing.Outcome, missing.Found, missing.Revision));
-        await _client.PutAsync("k", "");
-        var empty = await _client.GetAsync("k");
+        await _client.TryPutAsync("k", "");
+        var empty = await _client.TryGetAsync("k");
         Assert.Equal((true, 0, 1L), (empty.Found, empty.Value.Length, empty.Revision));
     }
 
     [Fact]
     public async Task A_put_by_revision_takes_effect_at_that_revision_only()
     {
-        await _client.PutAsync("k", "old");
-        var wrong = await _client.PutAsync("k", "wrong", Precondition.IfRevision(7));
+        await _client.TryPutAsync("k", "old");
+        var wrong = await _client.TryPutAsync("k", "wrong", Precondition.IfRevision(7));
         Assert.Equal((Outcome.Ok, false, true, 1L), (wrong.Outcome, wrong.Changed, wrong.ConditionFailed, wrong.Revision));
         Assert.Null(wrong.PresentValue);
-        var right = await _client.PutAsync("k", "new", Precondition.IfRevision(wrong.Revision));
+        var right = await _client.TryPutAsync("k", "new", Precondition.IfRevision(wrong.Revision));
         Assert.Equal((true, false, 3L), (right.Changed, right.ConditionFailed, right.Revision));
-        Assert.Equal("new", (await _client.GetAsync("k")).Value.ToText());
+        Assert.Equal("new", (await _client.TryGetAsync("k")).Value.ToText());
     }
 
     [Fact]
     public async Task A_put_if_missing_takes_effect_once()
     {
-        var first = await _client.PutAsync("k", "first", Precondition.IfMissing);
-        var second = await _client.PutAsync("k", "second", Precondition.IfMissing);
+        var first = await _client.TryPutAsync("k", "first", Precondition.IfMissing);
+        var second = await _client.TryPutAsync("k", "second", Precondition.IfMissing);
         Assert.Equal((true, false, 1L), (first.Changed, first.ConditionFailed, first.Revision));
         Assert.Equal((false, true, 1L), (second.Changed, second.ConditionFailed, second.Revision));
-        Assert.Equal("first", (await _client.GetAsync("k")).Value.ToText());
+        Assert.Equal("first", (await _client.TryGetAsync("k")).Value.ToText());
     }
 
     [Fact]
     public async Task A_put_by_revision_fails_on_a_missing_key_with_revision_zero()
     {
-        var put = await _client.PutAsync("k", "v", Precondition.IfRevision(1));
+        var put = await _client.TryPutAsync("k", "v", Precondition.IfRevision(1));
         Assert.Equal((true, 0L), (put.ConditionFailed, put.Revision));
         Assert.Empty(_group.Space.Pairs);
     }
@@ -66,22 +66,22 @@ public sealed class KeyValueMachineTests
     [Fact]
     public async Task A_put_or_delete_if_present_takes_effect_on_a_key_that_exists_only()
     {
-        var missing = await _client.PutAsync("k", "v", Precondition.IfPresent);
+        var missing = await _client.TryPutAsync("k", "v", Precondition.IfPresent);
         Assert.Equal((false, true, 0L), (missing.Changed, missing.ConditionFailed, missing.Revision));
-        Assert.True((await _client.DeleteAsync("k", Precondition.IfPresent)).ConditionFailed);
-        await _client.PutAsync("k", "v");
-        Assert.True((await _client.PutAsync("k", "w", Precondition.IfPresent)).Changed);
-        Assert.True((await _client.DeleteAsync("k", Precondition.IfPresent)).Changed);
+        Assert.True((await _client.TryDeleteAsync("k", Precondition.IfPresent)).ConditionFailed);
+        await _client.TryPutAsync("k", "v");
+        Assert.True((await _client.TryPutAsync("k", "w", Precondition.IfPresent)).Changed);
+        Assert.True((await _client.TryDeleteAsync("k", Precondition.IfPresent)).Changed);
         Assert.Empty(_group.Space.Pairs);
     }
 
     [Fact]
     public async Task A_delete_by_revision_takes_effect_at_that_revision_only()
     {
-        await _client.PutAsync("k", "v");
-        var wrong = await _client.DeleteAsync("k", Precondition.IfRevision(2));
+        await _client.TryPutAsync("k", "v");
+        var wrong = await _client.TryDeleteAsync("k", Precondition.IfRevision(2));
         Assert.Equal((false, true, 1L), (wrong.Changed, wrong.ConditionFailed, wrong.Revision));
-        var right = await _client.DeleteAsync("k", Precondition.IfRevision(1));
+        var right = await _client.TryDeleteAsync("k", Precondition.IfRevision(1));
         Assert.Equal((true, false, 0L), (right.Changed, right.ConditionFailed, right.Revision));
         Assert.Empty(_group.Space.Pairs);
     }
@@ -89,31 +89,31 @@ public sealed class KeyValueMachineTests
     [Fact]
     public async Task A_delete_of_a_missing_key_changes_nothing_and_announces_nothing()
     {
-        var delete = await _client.DeleteAsync("k");
+        var delete = await _client.TryDeleteAsync("k");
         Assert.Equal((Outcome.Ok, false, false), (delete.Outcome, delete.Changed, delete.ConditionFailed));
-        Assert.False((await _client.DeleteAsync("k", Precondition.IfMissing)).ConditionFailed);
+        Assert.False((await _client.TryDeleteAsync("k", Precondition.IfMissing)).ConditionFailed);
         Assert.Empty(_group.Events);
     }
 
     [Fact]
     public async Task A_key_that_was_deleted_and_put_again_has_a_higher_revision()
     {
-        var before = await _client.PutAsync("k", "v");
-        await _client.DeleteAsync("k");
-        await _client.PutAsync("k", "v");
-        Assert.True((await _client.PutAsync("k", "late", Precondition.IfRevision(before.Revision))).ConditionFailed);
+        var before = await _client.TryPutAsync("k", "v");
+        await _client.TryDeleteAsync("k");
+        await _client.TryPutAsync("k", "v");
+        Assert.True((await _client.TryPutAsync("k", "late", Precondition.IfRevision(before.Revision))).ConditionFailed);
     }
 
     [Fact]
     public async Task A_compare_and_set_by_value_takes_effect_at_that_value_only()
     {
-        Assert.Equal((true, 0L), ((await _client.CompareAndSetAsync("k", "", "v")).ConditionFailed, (await _client.CompareAndSetAsync("k", "", "v")).Revision));
-        var put = await _client.PutAsync("k", "a");
-        var wrong = await _client.CompareAndSetAsync("k", "b", "c");
+        Assert.Equal((true, 0L), ((await _client.TryCompareAndSetAsync("k", "", "v")).ConditionFailed, (await _client.TryCompareAndSetAsync("k", "", "v")).Revision));
+        var put = await _client.TryPutAsync("k", "a");
+        var wrong = await _client.TryCompareAndSetAsync("k", "b", "c");
         Assert.Equal((true, put.Revision, "a"), (wrong.ConditionFailed, wrong.Revision, wrong.PresentValue?.ToText()));
-        var right = await _client.CompareAndSetAsync("k", "a", "c");
+        var right = await _client.TryCompareAndSetAsync("k", "a", "c");
         Assert.Equal((true, right.Index), (right.Changed, right.Revision));
-        Assert.Equal("c", (await _client.GetAsync("k")).Value.ToText());
+        Assert.Equal("c", (await _client.TryGetAsync("k")).Value.ToText());
     }
 
     [Theory]
@@ -121,8 +121,8 @@ public sealed class KeyValueMachineTests
     [InlineData(KeyValueLimits.MaxReturnedValueBytes + 1, false)]
     public async Task A_failed_compare_and_set_carries_a_small_present_value_but_not_a_large_one(int bytes, bool carried)
     {
-        await _client.PutAsync("k", new byte[bytes]);
-        var failed = await _client.CompareAndSetAsync("k", "x", "y");
+        await _client.TryPutAsync("k", new byte[bytes]);
+        var failed = await _client.TryCompareAndSetAsync("k", "x", "y");
         Assert.True(failed.ConditionFailed);
         Assert.Equal(carried ? bytes : null, failed.PresentValue?.Length);
     }
@@ -130,10 +130,10 @@ public sealed class KeyValueMachineTests
     [Fact]
     public async Task An_increment_counts_from_zero_and_leaves_decimal_text()
     {
-        Assert.Equal(1, (await _client.IncrementAsync("n")).Number);
-        var sum = await _client.IncrementAsync("n", -43);
+        Assert.Equal(1, (await _client.TryIncrementAsync("n")).Number);
+        var sum = await _client.TryIncrementAsync("n", -43);
         Assert.Equal((-42L, 2L), (sum.Number, sum.Revision));
-        Assert.Equal("-42", (await _client.GetAsync("n")).Value.ToText());
+        Assert.Equal("-42", (await _client.TryGetAsync("n")).Value.ToText());
     }
 
     [Theory]
@@ -150,10 +150,10 @@ public sealed class KeyValueMachineTests
     [InlineData("00000000000000000000000000000000001")]
     public async Task An_increment_of_a_value_that_is_not_a_number_is_rejected(string value)
     {
-        await _client.PutAsync("n", value);
-        var sum = await _client.IncrementAsync("n");
+        await _client.TryPutAsync("n", value);
+        var sum = await _client.TryIncrementAsync("n");
         Assert.Equal((Outcome.Failed, "key 'n' does not hold a signed 64-bit decimal number"), (sum.Outcome, sum.Error));
-        Assert.Equal((value, 1L), ((await _client.GetAsync("n")).Value.ToText(), (await _client.GetAsync("n")).Revision));
+        Assert.Equal((value, 1L), ((await _client.TryGetAsync("n")).Value.ToText(), (await _client.TryGetAsync("n")).Revision));
     }
 
     [Theory]
@@ -162,24 +162,24 @@ public sealed class KeyValueMachineTests
     [InlineData(-1, long.MinValue)]
     public async Task An_increment_beyond_64_bits_is_rejected(long present, long delta)
     {
-        await _client.IncrementAsync("n", present);
-        var sum = await _client.IncrementAsync("n", delta);
+        await _client.TryIncrementAsync("n", present);
+        var sum = await _client.TryIncrementAsync("n", delta);
         Assert.Equal((Outcome.Failed, $"key 'n' holds {present}: adding {delta} leaves the range of a signed 64-bit number"), (sum.Outcome, sum.Error));
-        Assert.Equal(present, (await _client.IncrementAsync("n", 0)).Number);
+        Assert.Equal(present, (await _client.TryIncrementAsync("n", 0)).Number);
     }
 
     [Fact]
     public async Task Each_change_causes_exactly_one_event()
     {
-        await _client.PutAsync("a", "1");
-        await _client.PutAsync("a", "no", Precondition.IfMissing);
-        await _client.IncrementAsync("a", 2);
-        await _client.CompareAndSetAsync("a", "no", "no");
-        await _client.CompareAndSetAsync("a", "3", "x");
-        await _client.IncrementAsync("a");
-        await _client.PutAsync("b", "y");
-        await _client.DeleteAsync("a");
-        await _client.GetAsync("a");
+        await _client.TryPutAsync("a", "1");
+        await _client.TryPutAsync("a", "no", Precondition.IfMissing);
+        await _client.TryIncrementAsync("a", 2);
+        await _client.TryCompareAndSetAsync("a", "no", "no");
+        await _client.TryCompareAndSetAsync("a", "3", "x");
+        await _client.TryIncrementAsync("a");
+        await _client.TryPutAsync("b", "y");
+        await _client.TryDeleteAsync("a");
+        await _client.TryGetAsync("a");
 
         var changes = new List<(string, bool, long, string)>();
         await foreach (var change in _client.WatchAsync("", after: 0))

@@ -39,7 +39,7 @@ public sealed partial class KeyValueModelTests
                 Assert.Equal((step, model.Answer(step)), (step, answer));
             }
 
-            var page = await client.ScanAsync(default);
+            var page = await client.TryScanAsync(default);
             Assert.Equal(model.Pairs.Select(p => (p.Key, p.Value.Text, p.Value.Revision)), page.Entries.Select(e => (Convert.ToHexString(e.Key.Span), e.Value.ToText(), e.Revision)));
             Assert.Equal(model.Changes, group.Events.Select(KeyValueCodec.ReadChange).Select(c => $"{Convert.ToHexString(c.Key.Span)} {(c.Deleted ? "deleted" : c.Value.ToText())} {c.Revision}"));
         },
@@ -50,17 +50,17 @@ public sealed partial class KeyValueModelTests
         var key = Convert.FromHexString(step.Key);
         switch (step.Verb)
         {
-            case Verb.Put: return Show(await client.PutAsync(key, Utf8(step.Value), condition));
-            case Verb.Delete: return Show(await client.DeleteAsync(key, condition));
-            case Verb.CompareAndSet: return Show(await client.CompareAndSetAsync(key, Utf8(step.Expected), Utf8(step.Value)));
+            case Verb.Put: return Show(await client.TryPutAsync(key, Utf8(step.Value), condition));
+            case Verb.Delete: return Show(await client.TryDeleteAsync(key, condition));
+            case Verb.CompareAndSet: return Show(await client.TryCompareAndSetAsync(key, Utf8(step.Expected), Utf8(step.Value)));
             case Verb.Increment:
-                var sum = await client.IncrementAsync(key, step.Delta);
+                var sum = await client.TryIncrementAsync(key, step.Delta);
                 return sum.Outcome is Outcome.Ok ? $"{sum.Number} at {sum.Revision}" : "rejected";
             case Verb.Get:
-                var got = await client.GetAsync(key);
+                var got = await client.TryGetAsync(key);
                 return got.Found ? $"'{got.Value.ToText()}' at {got.Revision}" : "missing";
             default:
-                var page = await client.ScanAsync(key.AsMemory(0, key.Length - 1), key, step.Limit);
+                var page = await client.TryScanAsync(key.AsMemory(0, key.Length - 1), key, step.Limit);
                 return $"{string.Join(",", page.Entries.Select(e => Convert.ToHexString(e.Key.Span)))} more {page.More}";
         }
     }

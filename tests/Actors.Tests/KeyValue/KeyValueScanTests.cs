@@ -14,8 +14,8 @@ public sealed class KeyValueScanTests
     public async Task A_page_holds_keys_values_and_revisions_in_order_of_the_keys()
     {
         foreach (var key in new[] { "b2", "a", "b1", "c", "b" })
-            await _client.PutAsync(key, key + "!");
-        var page = await _client.ScanAsync("b");
+            await _client.TryPutAsync(key, key + "!");
+        var page = await _client.TryScanAsync("b");
         Assert.Equal([("b", "b!", 5), ("b1", "b1!", 3), ("b2", "b2!", 1)], page.Entries.Select(e => (e.Key.ToText(), e.Value.ToText(), e.Revision)));
         Assert.Equal((false, 5L), (page.More, page.Index));
     }
@@ -23,8 +23,8 @@ public sealed class KeyValueScanTests
     [Fact]
     public async Task A_page_of_keys_only_has_no_values()
     {
-        await _client.PutAsync("k", "v");
-        var entry = Assert.Single((await _client.ScanAsync("", keysOnly: true)).Entries);
+        await _client.TryPutAsync("k", "v");
+        var entry = Assert.Single((await _client.TryScanAsync("", keysOnly: true)).Entries);
         Assert.Equal(("k", 1L, 0), (entry.Key.ToText(), entry.Revision, entry.Value.Length));
     }
 
@@ -35,8 +35,8 @@ public sealed class KeyValueScanTests
     public async Task More_is_true_only_when_another_key_follows(int limit, int entries, bool more)
     {
         foreach (var key in new[] { "k1", "k2", "k3", "l" })
-            await _client.PutAsync(key, "");
-        var page = await _client.ScanAsync("k", limit: limit);
+            await _client.TryPutAsync(key, "");
+        var page = await _client.TryScanAsync("k", limit: limit);
         Assert.Equal((entries, more), (page.Entries.Count, page.More));
     }
 
@@ -51,8 +51,8 @@ public sealed class KeyValueScanTests
     public async Task Prefix_and_cursor_work_with_the_lowest_and_highest_bytes(string prefix, string after, string keys)
     {
         foreach (var key in new[] { "00", "FE", "FEFF", "FF", "FF00", "FFFF" })
-            await _client.PutAsync(Convert.FromHexString(key), default);
-        var page = await _client.ScanAsync(Convert.FromHexString(prefix), Convert.FromHexString(after));
+            await _client.TryPutAsync(Convert.FromHexString(key), default);
+        var page = await _client.TryScanAsync(Convert.FromHexString(prefix), Convert.FromHexString(after));
         Assert.Equal(keys, string.Join(",", page.Entries.Select(e => Convert.ToHexString(e.Key.Span))));
     }
 
@@ -60,12 +60,12 @@ public sealed class KeyValueScanTests
     public async Task A_page_ends_at_its_byte_limit_and_a_larger_entry_gets_its_own_page()
     {
         // Each entry is 2 + 2 + 8 + 4 bytes and its value.
-        await _client.PutAsync("k1", new byte[KeyValueLimits.MaxPageBytes / 2 - 16]);
-        await _client.PutAsync("k2", new byte[KeyValueLimits.MaxPageBytes / 2 - 16]);
-        await _client.PutAsync("k3", new byte[KeyValueLimits.MaxValueBytes]);
-        await _client.PutAsync("k4", "");
+        await _client.TryPutAsync("k1", new byte[KeyValueLimits.MaxPageBytes / 2 - 16]);
+        await _client.TryPutAsync("k2", new byte[KeyValueLimits.MaxPageBytes / 2 - 16]);
+        await _client.TryPutAsync("k3", new byte[KeyValueLimits.MaxValueBytes]);
+        await _client.TryPutAsync("k4", "");
         Assert.Equal(["k1 k2", "k3", "k4"], await Pages());
-        await _client.PutAsync("k2", new byte[KeyValueLimits.MaxPageBytes / 2 - 15]);
+        await _client.TryPutAsync("k2", new byte[KeyValueLimits.MaxPageBytes / 2 - 15]);
         Assert.Equal(["k1", "k2", "k3", "k4"], await Pages());
         Assert.Equal(["k1 k2 k3 k4"], await Pages(keysOnly: true));
     }
@@ -78,7 +78,7 @@ public sealed class KeyValueScanTests
                 var group = new DirectGroup();
                 var client = new KeyValueClient(group);
                 for (var i = 0; i < keys.Length; i++)
-                    await client.PutAsync(keys[i], new byte[sizes[i % sizes.Length]]);
+                    await client.TryPutAsync(keys[i], new byte[sizes[i % sizes.Length]]);
                 prefix = prefix[..^1];
 
                 var read = new List<(string, int)>();
@@ -103,7 +103,7 @@ public sealed class KeyValueScanTests
                 var client = new KeyValueClient(group);
                 var stay = staying.Select(Convert.ToHexString).ToHashSet();
                 foreach (var key in staying)
-                    await client.PutAsync(key, default);
+                    await client.TryPutAsync(key, default);
 
                 // Three writes follow each page. Some of them change the key at which the next page starts.
                 var read = new List<string>();
@@ -112,13 +112,13 @@ public sealed class KeyValueScanTests
                 {
                     read.AddRange(page.Entries.Select(e => Convert.ToHexString(e.Key.Span)));
                     if (page.More && !stay.Contains(read[^1]))
-                        await client.DeleteAsync(page.Entries[^1].Key);
+                        await client.TryDeleteAsync(page.Entries[^1].Key);
                     for (var i = 0; i < 3 && pending.TryDequeue(out var write); i++)
                     {
                         if (write.Put)
-                            await client.PutAsync(write.Key, default);
+                            await client.TryPutAsync(write.Key, default);
                         else if (!stay.Contains(Convert.ToHexString(write.Key)))
-                            await client.DeleteAsync(write.Key);
+                            await client.TryDeleteAsync(write.Key);
                     }
                 }
 

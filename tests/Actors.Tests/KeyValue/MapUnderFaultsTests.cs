@@ -44,19 +44,19 @@ public sealed class MapUnderFaultsTests
         var counts = changes.ToLookup(change => change.Key.ToText(), change => NumberOf(change.Value));
         Assert.All(run.Entries(), entry => Assert.Equal(Enumerable.Range(1, NumberOf(entry.Value)), counts[entry.Key.ToText()]));
 
-        Assert.Equal(3, run.Cluster.Await(run.Map.DeletePrefixAsync(committed[0].Key[..1])).Deleted);
+        Assert.Equal(3, run.Cluster.Await(run.Map.TryDeletePrefixAsync(committed[0].Key[..1])).Deleted);
 
         async Task CountAsync()
         {
             var (customer, mode) = ($"{run.Random.Next(6)}/", run.Random.Next(3) == 0 ? ReadMode.Stale : ReadMode.Linearizable);
-            if (await run.Map.ScanAsync(customer, mode: mode).ConfigureAwait(false) is not { Outcome: Outcome.Ok, Entries: var entries })
+            if (await run.Map.TryScanAsync(customer, mode: mode).ConfigureAwait(false) is not { Outcome: Outcome.Ok, Entries: var entries })
                 return;
             Assert.All(entries.CountBy(entry => entry.Revision), same => Assert.Equal(3, same.Value));
             var (number, revision) = entries is [var first, ..] ? (NumberOf(first.Value), first.Revision) : (0, 0);
             var next = $"{number + 1}".PadRight(run.Random.Next(20) == 0 ? 20_000 : 0);       // a watch gets a large one in two messages
             var transaction = new KeyValueTransaction().If(customer + "c", Precondition.IfRevision(revision))
                 .Put(customer + "a", next).Put(customer + "b", next).Put(customer + "c", next);
-            if (await run.Map.CommitAsync(transaction).ConfigureAwait(false) is { Committed: true } result)
+            if (await run.Map.TryCommitAsync(transaction).ConfigureAwait(false) is { Committed: true } result)
                 committed.Add((customer + "a", result.Revision));
         }
     }
@@ -92,8 +92,8 @@ public sealed class MapUnderFaultsTests
         {
             var (key, time) = ($"{run.Random.Next(40)}/key", TimeSpan.FromMilliseconds(1 + run.Random.Next(5_000)));
             return run.Random.Next(5) == 0
-                ? run.Map.PutAsync(key, $"{int.MaxValue}")
-                : run.Map.PutExpiringAsync(key, $"{(int)(run.Now + time).TotalMilliseconds}", time);
+                ? run.Map.TryPutAsync(key, $"{int.MaxValue}")
+                : run.Map.TryPutExpiringAsync(key, $"{(int)(run.Now + time).TotalMilliseconds}", time);
         }
     }
 

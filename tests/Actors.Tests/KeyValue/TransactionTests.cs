@@ -60,7 +60,7 @@ public sealed class TransactionTests
                 var (bytes, before) = (TransactionCodec.Write(steps), group.Space.Pairs.ToHashSet());
                 if (at < bytes.Length)
                     bytes[at] = other;
-                await group.SubmitAsync(bytes);
+                await group.TrySubmitAsync(bytes);
                 before.SymmetricExceptWith(group.Space.Pairs);
                 Assert.All(before, changed => Assert.Contains(changed.Key, new KeyValueMachine().KeysOf(bytes)!));
             }
@@ -94,13 +94,13 @@ public sealed class TransactionTests
     [Fact]
     public async Task Conditions_see_the_earlier_state_and_one_that_fails_prevents_all_changes()
     {
-        await Map.PutAsync("a", "1");
+        await Map.TryPutAsync("a", "1");
         var move = new KeyValueTransaction().Delete("a").Put("b", "1").Delete("none").If("b", Precondition.IfMissing).IfValue("a", "1");
-        Assert.True(await Map.CommitAsync(move) is { Committed: true, Revision: 2, Changes: 2, FailedCondition: null });
+        Assert.True(await Map.TryCommitAsync(move) is { Committed: true, Revision: 2, Changes: 2, FailedCondition: null });
 
         var late = new KeyValueTransaction().Put("c", "").If("b", Precondition.IfPresent).IfValue("b", "2");
-        Assert.True(await Map.CommitAsync(late) is { Outcome: Outcome.Ok, Committed: false, Revision: 2, FailedCondition: 1 });
-        Assert.Equal(["b"], (await Map.ScanAsync("")).Entries.Select(entry => entry.Key.ToText()));
+        Assert.True(await Map.TryCommitAsync(late) is { Outcome: Outcome.Ok, Committed: false, Revision: 2, FailedCondition: 1 });
+        Assert.Equal(["b"], (await Map.TryScanAsync("")).Entries.Select(entry => entry.Key.ToText()));
     }
 
     [Fact]
@@ -114,8 +114,8 @@ public sealed class TransactionTests
         ];
         foreach (var (transaction, why) in wrong)
         {
-            Assert.Contains(why, (await Map.CommitAsync(transaction)).Error);
-            Assert.Contains(why, (await _group.SubmitAsync(TransactionCodec.Write(transaction.Steps))).Error);
+            Assert.Contains(why, (await Map.TryCommitAsync(transaction)).Error);
+            Assert.Contains(why, (await _group.TrySubmitAsync(TransactionCodec.Write(transaction.Steps))).Error);
         }
 
         Assert.Equal(wrong.Length, _group.Requests);
@@ -124,7 +124,7 @@ public sealed class TransactionTests
     [Fact]
     public async Task The_largest_transaction_fits_a_command_to_a_shard()
     {
-        Assert.True((await Map.CommitAsync(Puts(128, (KeyValueLimits.MaxTransactionBytes / 128) - 3))).Committed);
+        Assert.True((await Map.TryCommitAsync(Puts(128, (KeyValueLimits.MaxTransactionBytes / 128) - 3))).Committed);
         Assert.InRange(_group.LargestRequest + (3 * KeyValueLimits.MaxKeyBytes), 0, GroupSettings.MaxCommandBytesLimit);
     }
 
@@ -132,25 +132,25 @@ public sealed class TransactionTests
     public async Task Below_its_level_a_transaction_gets_the_refusal_of_the_released_programs()
     {
         var group = new AppliedGroup(new KeyValueMachine());
-        var stored = await group.SubmitAsync(TransactionCodec.Write(Puts(1, 0).Steps));
+        var stored = await group.TrySubmitAsync(TransactionCodec.Write(Puts(1, 0).Steps));
         Assert.Equal("not a key-value command: it begins with 5", stored.Error);
-        Assert.Contains("needs level 4", (await new KeyValueClient(group).CommitAsync(Puts(1, 0))).Error);
+        Assert.Contains("needs level 4", (await new KeyValueClient(group).TryCommitAsync(Puts(1, 0))).Error);
     }
 
     [Fact]
     public async Task Only_a_put_ends_an_expiry_and_released_clients_never_see_one()
     {
-        await Map.PutExpiringAsync("a", "1", TimeSpan.FromSeconds(5));
-        await Map.IncrementAsync("a");
-        await Map.CompareAndSetAsync("a", "2", "3");
-        var got = await Map.GetWithExpiryAsync("a");
+        await Map.TryPutExpiringAsync("a", "1", TimeSpan.FromSeconds(5));
+        await Map.TryIncrementAsync("a");
+        await Map.TryCompareAndSetAsync("a", "2", "3");
+        var got = await Map.TryGetWithExpiryAsync("a");
         Assert.Equal(("3", DateTimeOffset.UnixEpoch.AddDays(1).AddSeconds(5)), (got.Value.ToText(), got.ExpiresAt));
 
-        var reply = await _group.QueryAsync(KeyValueCodec.WriteQuery(new KeyValueQuery { Op = KeyValueOp.Get, Key = "a"u8 }));
+        var reply = await _group.TryQueryAsync(KeyValueCodec.WriteQuery(new KeyValueQuery { Op = KeyValueOp.Get, Key = "a"u8 }));
         Assert.All([reply.Payload, _group.Events[^1].Payload], sent => Assert.Equal(KeyValueCodec.WriteRecord(3, "3"u8), sent.ToArray()));
-        Assert.Equal("3", Assert.Single((await Map.ScanAsync("")).Entries).Value.ToText());
-        await Map.PutAsync("a", "4");
-        Assert.Null((await Map.GetWithExpiryAsync("a")).ExpiresAt);
+        Assert.Equal("3", Assert.Single((await Map.TryScanAsync("")).Entries).Value.ToText());
+        await Map.TryPutAsync("a", "4");
+        Assert.Null((await Map.TryGetWithExpiryAsync("a")).ExpiresAt);
     }
 
     [Theory, Gate, InlineData(0, false), InlineData(1, false), InlineData(1, true)]
@@ -158,10 +158,10 @@ public sealed class TransactionTests
     {
         var orders = Keyspace(new PlaceOrder(parts, isSorted));
         foreach (var key in Enumerable.Range(0, 2100).Select(i => $"b{i % 3}/{i}").Append("a").Append("c"))
-            await orders.Keys.PutAsync(key, "");
+            await orders.Keys.TryPutAsync(key, "");
 
-        Assert.True(await orders.Keys.DeletePrefixAsync("") is { Outcome: Outcome.Failed, Deleted: 0 });
-        Assert.True(await orders.Keys.DeletePrefixAsync("b") is { Outcome: Outcome.Ok, Deleted: 2100 });
+        Assert.True(await orders.Keys.TryDeletePrefixAsync("") is { Outcome: Outcome.Failed, Deleted: 0 });
+        Assert.True(await orders.Keys.TryDeletePrefixAsync("b") is { Outcome: Outcome.Ok, Deleted: 2100 });
 
         Assert.Equal(2, orders.Groups.Values.Sum(group => group.Places.Count));
         var commands = orders.Groups.Values.SelectMany(group => group.Changes.CountBy(change => change.Index));
@@ -171,7 +171,7 @@ public sealed class TransactionTests
     [Fact]
     public async Task A_transaction_over_two_shard_keys_is_refused() => Assert.StartsWith(
         "keys 'a/1' and 'b/1' have different shard keys",
-        (await Keyspace(new PlaceOrder(1)).Keys.CommitAsync(new KeyValueTransaction().IfValue("a/1", "").Put("b/1", ""))).Error);
+        (await Keyspace(new PlaceOrder(1)).Keys.TryCommitAsync(new KeyValueTransaction().IfValue("a/1", "").Put("b/1", ""))).Error);
 
     [Theory, InlineData("", 24), InlineData("3/x", 2)]
     public async Task A_watch_that_resumes_after_each_change_keeps_transactions_together_across_splits(string prefix, int count)
@@ -180,7 +180,7 @@ public sealed class TransactionTests
         var (position, seen) = (await orders.Keyspace.PositionAsync(default), new List<KeyValueChange>());
         string[] names = ["x1", "y1", "x2", "y2"];
         for (var i = 0; i < 6; i++)
-            await orders.Keys.CommitAsync(names.Aggregate(new KeyValueTransaction(), (all, name) => all.Put($"{i}/{name}", $"{i}")));
+            await orders.Keys.TryCommitAsync(names.Aggregate(new KeyValueTransaction(), (all, name) => all.Put($"{i}/{name}", $"{i}")));
         using var end = new CancellationTokenSource(Reads.Limit);
         while (seen.Count < count)
         {

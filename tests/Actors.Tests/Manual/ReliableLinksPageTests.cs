@@ -51,7 +51,8 @@ public sealed class ReliableLinksPageTests
         var delivery = new ReliableDelivery(system);
         using var replies = new System.Collections.Concurrent.BlockingCollection<object>();
         delivery.Receiver("orders", system.ActorOf(Props.Create(() => new Clerk())), PayloadCodec.Text);
-        var sender = delivery.Sender("desk", "akka://local/user/orders", PayloadCodec.Text);
+        var settings = new DeliverySettings { Level = AckLevel.Delivered };
+        var sender = delivery.Sender("desk", "akka://local/user/orders", PayloadCodec.Text, settings);
         sender.Tell(new Send("a melon"), system.ActorOf(Props.Create(() => new Customer(replies))));
 
         Assert.True(replies.TryTake(out var outcome, TimeSpan.FromSeconds(20)));
@@ -59,8 +60,20 @@ public sealed class ReliableLinksPageTests
         Assert.Equal(
             "delivery: 'nowhere' is not the path of an actor, such as akka.tcp://shop@10.0.0.2:4051/user/orders",
             Assert.Throws<ArgumentException>(() => delivery.Sender("desk", "nowhere", PayloadCodec.Text)).Message);
-        Assert.Throws<ArgumentException>(() => delivery.Sender("Not A Name", "akka://local/user/orders", PayloadCodec.Text));
-        Assert.Throws<ArgumentException>(() => delivery.Sender("desk", "akka://local/user/orders", PayloadCodec.Text, new DeliverySettings { MaxDeliveries = 0 }));
+        Assert.Throws<ArgumentException>(() => delivery.Sender("Not A Name", "akka://local/user/orders", PayloadCodec.Text, settings));
+        Assert.Throws<ArgumentException>(
+            () => delivery.Sender("desk", "akka://local/user/orders", PayloadCodec.Text, settings with { MaxDeliveries = 0 }));
+    }
+
+    [Fact]
+    public void A_sender_of_at_least_once_without_a_level_is_refused_with_both_choices()
+    {
+        using var system = ActorSystem.Create("local", ActorsConfig.Default);
+        var delivery = new ReliableDelivery(system);
+
+        var refusal = Assert.Throws<ArgumentException>(() => delivery.Sender("desk", "akka://local/user/orders", PayloadCodec.Text));
+
+        Assert.Matches("^delivery: AtLeastOnce needs a Level: with Processed, .* comes again .* with Delivered, .* lost", refusal.Message);
     }
 
     private static ActorSystem Start(string name, int port) => ActorSystem.Create(name, ConfigurationFactory.ParseString($$"""

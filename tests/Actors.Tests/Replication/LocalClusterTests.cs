@@ -14,11 +14,11 @@ public sealed class LocalClusterTests(ITestOutputHelper output) : RealTimeTest(A
         var client = new KeyValueClient(cluster.Client(new NodeId("n2")));
         for (var i = 0; i < 100; i++)
         {
-            var put = await client.PutAsync($"k{i}", $"v{i}");
+            var put = await client.TryPutAsync($"k{i}", $"v{i}");
             Assert.Equal(Outcome.Ok, put.Outcome);
         }
 
-        var get = await client.GetAsync("k7");
+        var get = await client.TryGetAsync("k7");
         Assert.Equal("v7", System.Text.Encoding.UTF8.GetString(get.Value.Span));
         var statuses = await cluster.Client(new NodeId("n1")).StatusAsync(TimeSpan.FromSeconds(1));
         output.WriteLine(string.Join("\n", statuses));
@@ -30,14 +30,14 @@ public sealed class LocalClusterTests(ITestOutputHelper output) : RealTimeTest(A
     {
         var cluster = new LocalCluster(Sys, 3);
         var client = new KeyValueClient(cluster.Client(new NodeId("n3")));
-        Assert.Equal(Outcome.Ok, (await client.PutAsync("k", "1")).Outcome);
+        Assert.Equal(Outcome.Ok, (await client.TryPutAsync("k", "1")).Outcome);
         var statuses = await cluster.Client(new NodeId("n3")).StatusAsync(TimeSpan.FromSeconds(1));
         var primary = statuses.Single(s => s.Role is ReplicaRole.Primary).Node;
         var survivor = new[] { "n1", "n2", "n3" }.Select(n => new NodeId(n)).First(n => n != primary);
         await cluster.Kill(primary);
         client = new KeyValueClient(cluster.Client(survivor));
-        Assert.Equal(Outcome.Ok, (await client.PutAsync("k", "2")).Outcome);
-        Assert.Equal("2", System.Text.Encoding.UTF8.GetString((await client.GetAsync("k")).Value.Span));
+        Assert.Equal(Outcome.Ok, (await client.TryPutAsync("k", "2")).Outcome);
+        Assert.Equal("2", System.Text.Encoding.UTF8.GetString((await client.TryGetAsync("k")).Value.Span));
         cluster.Start(primary);
         for (var i = 0; i < 100; i++)
         {

@@ -20,9 +20,9 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         var from = new LocalCluster(Sys, 3);
         var client = KeyValue(from, "n1");
         for (var i = 0; i < 200; i++)
-            await OkAsync(() => client.PutAsync($"k{i}", $"v{i}"));
-        await OkAsync(() => client.PutAsync("large", new string('x', 60_000)));
-        await OkAsync(() => client.DeleteAsync("k7"));
+            await OkAsync(() => client.TryPutAsync($"k{i}", $"v{i}"));
+        await OkAsync(() => client.TryPutAsync("large", new string('x', 60_000)));
+        await OkAsync(() => client.TryDeleteAsync("k7"));
 
         var (file, info) = await BackupAsync(from, "n2");
         Assert.Equal(200, info.Keys);
@@ -33,11 +33,11 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         var there = KeyValue(to, "n2");
         foreach (var key in Enumerable.Range(0, 200).Select(i => $"k{i}").Append("large"))
         {
-            var (was, now) = (await AnsweredAsync(() => client.GetAsync(key)), await AnsweredAsync(() => there.GetAsync(key)));
+            var (was, now) = (await AnsweredAsync(() => client.TryGetAsync(key)), await AnsweredAsync(() => there.TryGetAsync(key)));
             Assert.Equal((was.Found, was.Revision, Encoding.UTF8.GetString(was.Value.Span)), (now.Found, now.Revision, Encoding.UTF8.GetString(now.Value.Span)));
         }
 
-        Assert.True((await AnsweredAsync(() => there.PutAsync("new", "1"))).Revision > info.Index);
+        Assert.True((await AnsweredAsync(() => there.TryPutAsync("new", "1"))).Revision > info.Index);
 
         // A pause of this process may have cost the group a member, which cannot check while it joins again.
         await UntilAsync(to, new("n1"), all => all.Count == 3 && all.All(replica => replica.Members.Count == 3));
@@ -52,7 +52,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
     public async Task Two_restores_of_one_backup_use_neither_revisions_of_the_original_cluster_nor_those_of_each_other(int levelOfLast)
     {
         var first = new LocalCluster(Sys, 1);
-        await OkAsync(() => KeyValue(first, "n1").PutAsync("a", "in the backup"));
+        await OkAsync(() => KeyValue(first, "n1").TryPutAsync("a", "in the backup"));
         var (file, _) = await BackupAsync(first, "n1");
         var clusters = new List<LocalCluster> { first };
         foreach (var _ in Enumerable.Range(0, 2))
@@ -66,7 +66,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         for (var i = 0; i < 20; i++)
         {
             foreach (var cluster in clusters)
-                revisions.Add((await AnsweredAsync(() => KeyValue(cluster, "n1").PutAsync("a", $"{i}"))).Revision);
+                revisions.Add((await AnsweredAsync(() => KeyValue(cluster, "n1").TryPutAsync("a", $"{i}"))).Revision);
         }
 
         Assert.Distinct(revisions);
@@ -78,7 +78,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
     public async Task A_restore_is_refused_while_the_clock_is_behind_the_time_of_the_backup()
     {
         var ahead = new LocalCluster(Sys, 1, around: e => e with { Clock = new Ahead(TimeSpan.FromHours(1)) });
-        await OkAsync(() => KeyValue(ahead, "n1").PutAsync("a", "1"));
+        await OkAsync(() => KeyValue(ahead, "n1").TryPutAsync("a", "1"));
         var (file, _) = await BackupAsync(ahead, "n1");
         var refused = await Assert.ThrowsAsync<OperationFailedException>(() => Operations(new LocalCluster(Sys, 1), "n1").RestoreAsync(file, default));
         Assert.Contains("correct the clock first", refused.Message, StringComparison.Ordinal);
@@ -88,13 +88,13 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
     public async Task A_cut_backup_and_a_group_that_is_not_empty_are_refused_and_nothing_changes()
     {
         var from = new LocalCluster(Sys, 1);
-        await OkAsync(() => KeyValue(from, "n1").PutAsync("a", "1"));
+        await OkAsync(() => KeyValue(from, "n1").TryPutAsync("a", "1"));
         var (file, _) = await BackupAsync(from, "n1");
 
         var refused = await Assert.ThrowsAsync<OperationFailedException>(() => Operations(from, "n1").RestoreAsync(file, default));
         Assert.Equal(Outcome.Failed, refused.Outcome);
         Assert.Contains("not empty", refused.Message, StringComparison.Ordinal);
-        Assert.Equal("1", Encoding.UTF8.GetString((await AnsweredAsync(() => KeyValue(from, "n1").GetAsync("a"))).Value.Span));
+        Assert.Equal("1", Encoding.UTF8.GetString((await AnsweredAsync(() => KeyValue(from, "n1").TryGetAsync("a"))).Value.Span));
 
         var to = new LocalCluster(Sys, 1, around: e => e with { LevelKnown = GroupLevel.First });      // otherwise the entry that raises the level may come at any time
         var before = await PointAsync(to);
@@ -117,23 +117,23 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
     {
         var from = new LocalCluster(Sys, 1);
         for (var i = 0; i < 6; i++)
-            await OkAsync(() => KeyValue(from, "n1").PutAsync($"k{i}", new string('x', 40_000)));
+            await OkAsync(() => KeyValue(from, "n1").TryPutAsync($"k{i}", new string('x', 40_000)));
         var (file, info) = await BackupAsync(from, "n1");
         Assert.True(info.Chunks >= 5);
 
         var to = new LocalCluster(Sys, 3);
         using var stop = new CancellationTokenSource();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Operations(to, "n1").RestoreAsync(new Interrupted(file.ToArray(), file.Length * 3 / 2, stop), stop.Token));
-        var put = await AnsweredAsync(() => KeyValue(to, "n2").PutAsync("other", "1"));
+        var put = await AnsweredAsync(() => KeyValue(to, "n2").TryPutAsync("other", "1"));
         Assert.Equal(Outcome.Unavailable, put.Outcome);
         Assert.Contains("run the restore again", put.Error, StringComparison.Ordinal);
-        Assert.Equal(Outcome.Unavailable, (await AnsweredAsync(() => KeyValue(to, "n3").GetAsync("k0", ReadMode.Stale))).Outcome);
+        Assert.Equal(Outcome.Unavailable, (await AnsweredAsync(() => KeyValue(to, "n3").TryGetAsync("k0", ReadMode.Stale))).Outcome);
         Assert.Equal(Outcome.Failed, (await Assert.ThrowsAsync<OperationFailedException>(() => BackupAsync(to, "n1"))).Outcome);
         var status = await to.Client(new NodeId("n1")).StatusAsync(TimeSpan.FromSeconds(1));
         Assert.All(status, s => Assert.Contains("part of a backup", s.Condition, StringComparison.Ordinal));
 
         Assert.Equal(info, await Operations(to, "n2").RestoreAsync(file, default));
-        Assert.Equal(40_000, (await AnsweredAsync(() => KeyValue(to, "n2").GetAsync("k5"))).Value.Length);
+        Assert.Equal(40_000, (await AnsweredAsync(() => KeyValue(to, "n2").TryGetAsync("k5"))).Value.Length);
         Assert.True((await Operations(to, "n1").CheckAsync(Limit, default)).Agree);
     }
 
@@ -142,9 +142,9 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
     {
         var first = new LocalCluster(Sys, 1);
         for (var i = 0; i < RestoreOperations.KeysPerEntry + 200; i++)
-            await OkAsync(() => KeyValue(first, "n1").PutAsync($"first-{i}", new string('x', 100)));
+            await OkAsync(() => KeyValue(first, "n1").TryPutAsync($"first-{i}", new string('x', 100)));
         var second = new LocalCluster(Sys, 1);
-        await OkAsync(() => KeyValue(second, "n1").PutAsync("second", "2"));
+        await OkAsync(() => KeyValue(second, "n1").TryPutAsync("second", "2"));
         var (one, _) = await BackupAsync(first, "n1");
         var (other, _) = await BackupAsync(second, "n1");
 
@@ -152,7 +152,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         using var stop = new CancellationTokenSource();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Operations(to, "n1").RestoreAsync(new Interrupted(one.ToArray(), one.Length * 2 - 50, stop), stop.Token));
         await Operations(to, "n1").RestoreAsync(other, default);
-        var scan = await AnsweredAsync(() => KeyValue(to, "n1").ScanAsync(""));
+        var scan = await AnsweredAsync(() => KeyValue(to, "n1").TryScanAsync(""));
         Assert.Equal(["second"], scan.Entries.Select(e => Encoding.UTF8.GetString(e.Key.Span)));
     }
 
@@ -160,7 +160,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
     public async Task A_check_of_the_group_finds_a_replica_whose_state_differs()
     {
         var cluster = new LocalCluster(Sys, 3);
-        await OkAsync(() => KeyValue(cluster, "n1").PutAsync("a", "1"));
+        await OkAsync(() => KeyValue(cluster, "n1").TryPutAsync("a", "1"));
         var key = await StoredKeyAsync(cluster, "n2");
         var writes = new WriteSet();
         writes.Put(Table.State, key, "other"u8.ToArray());
@@ -177,7 +177,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
     {
         var cluster = new LocalCluster(Sys, 3);
         for (var i = 0; i < 20; i++)
-            await OkAsync(() => KeyValue(cluster, "n1").PutAsync("a", $"{i}"));
+            await OkAsync(() => KeyValue(cluster, "n1").TryPutAsync("a", $"{i}"));
         var statuses = await UntilAsync(cluster, new NodeId("n1"), s => s.Count(r => r.Role is ReplicaRole.Primary) == 1 && s.Count(r => r.Role is ReplicaRole.Backup) == 2);
         var backup = statuses.First(s => s.Role is ReplicaRole.Backup).Node;
         var (key, frame) = cluster.Store(backup).Scan(Table.Log, [], null).ElementAt(9);
@@ -193,7 +193,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         Assert.Contains("log entry 10 is damaged", damaged.Fault, StringComparison.Ordinal);
         var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => BackupAsync(cluster, backup.Value));
         Assert.Contains($"the replica on {backup} is out of service", refusal.Message, StringComparison.Ordinal);
-        await OkAsync(() => KeyValue(cluster, check.Replicas.First(r => r.Node != backup).Node.Value).PutAsync("a", "after"));
+        await OkAsync(() => KeyValue(cluster, check.Replicas.First(r => r.Node != backup).Node.Value).TryPutAsync("a", "after"));
     }
 
     [Theory, Gate]
@@ -203,7 +203,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
     {
         var cluster = new LocalCluster(Sys, 3, s => s with { Commit = rule });
         for (var i = 0; i < 20; i++)
-            await OkAsync(() => KeyValue(cluster, "n1").PutAsync($"k{i}", $"{i}"));
+            await OkAsync(() => KeyValue(cluster, "n1").TryPutAsync($"k{i}", $"{i}"));
         var (left, lost) = (new NodeId("n1"), new[] { new NodeId("n2"), new NodeId("n3") });
         await UntilAsync(cluster, left, s => s.Select(r => r.LastIndex).Distinct().Count() == 1);
         var own = await OwnAsync(cluster, left);
@@ -222,8 +222,8 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         var loss = Assert.Single((await OwnAsync(cluster, left)).Losses);
         Assert.True(loss.At.Epoch > last.Epoch);
         for (var i = 0; i < 20; i++)
-            Assert.Equal($"{i}", Encoding.UTF8.GetString((await AnsweredAsync(() => KeyValue(cluster, "n1").GetAsync($"k{i}"))).Value.Span));
-        await OkAsync(() => KeyValue(cluster, "n1").PutAsync("after", "1"));
+            Assert.Equal($"{i}", (await AnsweredAsync(() => KeyValue(cluster, "n1").TryGetAsync($"k{i}"))).Value.ToText());
+        await OkAsync(() => KeyValue(cluster, "n1").TryPutAsync("after", "1"));
 
         // One of the other nodes comes back with its data, and one comes back empty.
         cluster.Wipe(lost[0]);
@@ -231,7 +231,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
             cluster.Start(node);
         await UntilAsync(cluster, left, s => s.Count == 3 && s.All(r => r.Members.Count == 3 && r.Role is ReplicaRole.Primary or ReplicaRole.Backup));
         Assert.Equal("", await replication.TransferAsync(group, lost[0], Limit));
-        await OkAsync(() => KeyValue(cluster, "n1").PutAsync("after", "2"));
+        await OkAsync(() => KeyValue(cluster, "n1").TryPutAsync("after", "2"));
         await UntilAsync(cluster, left, s => s.Count == 3 && s.All(r => r.Losses.SequenceEqual([loss])));       // under any primary
         Assert.True((await Operations(cluster, "n1").CheckAsync(Limit, default)).Agree);
     }

@@ -42,7 +42,7 @@ public sealed class RequestBudgetTests : IDisposable
     public void A_flood_of_writes_leaves_room_for_reads_and_for_other_groups()
     {
         var flood = Flood(0);
-        var (read, other) = (Keys(0).GetAsync(Key), Put(1));
+        var (read, other) = (Keys(0).TryGetAsync(Key), Put(1));
 
         Assert.Contains(Outcome.Overloaded, Ended(flood));
         Assert.Equal(Outcome.Ok, _cluster.Await(read).Outcome);
@@ -58,10 +58,10 @@ public sealed class RequestBudgetTests : IDisposable
     {
         _budget.Uncommitted.Add(2 * _budget.Uncommitted.Limit);
 
-        var put = _cluster.Await(Keys(0).PutAsync("new"u8.ToArray(), Value));
+        var put = _cluster.Await(Keys(0).TryPutAsync("new"u8.ToArray(), Value));
 
         Assert.Equal((Outcome.Overloaded, RequestBudget.Refusal), (put.Outcome, put.Error));
-        Assert.False(_cluster.Await(Keys(0).GetAsync("new"u8.ToArray())).Found);
+        Assert.False(_cluster.Await(Keys(0).TryGetAsync("new"u8.ToArray())).Found);
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class RequestBudgetTests : IDisposable
 
     private KeyValueClient Keys(int keyspace) => new(_cluster["n1"].Node.Balancers[keyspace].Keyspace.Keys);
 
-    private Task<WriteResult> Put(int keyspace) => Keys(keyspace).PutAsync(Key, Value);
+    private Task<WriteResult> Put(int keyspace) => Keys(keyspace).TryPutAsync(Key, Value);
 
     private Task<WriteResult>[] Flood(int keyspace) => [.. Enumerable.Range(0, 2 * Fitting).Select(_ => Put(keyspace))];
 

@@ -17,8 +17,8 @@ public sealed class ReusedBufferTests
         var group = new GroupHandle(new GroupId("stock"), sent.Add, sent.Add);
         byte[] buffer = [1, 2];
 
-        _ = group.SubmitAsync(buffer.AsMemory(0, 1), token: buffer.AsMemory(1));
-        _ = group.QueryAsync(buffer);
+        _ = group.TrySubmitAsync(buffer.AsMemory(0, 1), token: buffer.AsMemory(1));
+        _ = group.TryQueryAsync(buffer);
         Array.Clear(buffer);
 
         Assert.Equal([1], Assert.IsType<Submit>(sent[0]).Command.ToArray());
@@ -33,7 +33,7 @@ public sealed class ReusedBufferTests
         var client = new KeyValueClient(new GroupHandle(new GroupId("stock"), sent.Add, sent.Add));
         byte[] buffer = [1];
 
-        _ = client.PutAsync(buffer, buffer, token: buffer);
+        _ = client.TryPutAsync(buffer, buffer, token: buffer);
         Array.Clear(buffer);
 
         var submit = Assert.IsType<Submit>(sent[0]);
@@ -49,7 +49,7 @@ public sealed class ReusedBufferTests
         var client = new KeyValueClient(new GroupHandle(new GroupId("stock"), m => queries.Writer.TryWrite((Query)m), _ => { }));
         using var cancellation = new CancellationTokenSource();
         byte[] buffer = [1];
-        var read = client.GetRecentAsync(buffer, ReadMode.Stale, cancellation.Token, atLeast: 2);
+        var read = client.TryGetRecentAsync(buffer, ReadMode.Stale, cancellation.Token, atLeast: 2);
         await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => read);
 

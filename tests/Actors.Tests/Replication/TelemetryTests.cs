@@ -194,7 +194,7 @@ public sealed class TelemetryTests
     }
 
     private static Task<GroupReply> Put(Story story, NodeId at, string key) =>
-        story.Handle(at).SubmitAsync(KeyValueCodec.WriteCommand(new KeyValueCommand { Op = KeyValueOp.Put, Key = System.Text.Encoding.UTF8.GetBytes(key), Value = "v"u8 }));
+        story.Handle(at).TrySubmitAsync(KeyValueCodec.WriteCommand(new KeyValueCommand { Op = KeyValueOp.Put, Key = System.Text.Encoding.UTF8.GetBytes(key), Value = "v"u8 }));
 
     /// <summary>Records the spans of one trace.</summary>
     private sealed class Recording : IDisposable

@@ -13,11 +13,11 @@ public sealed class ColdKeyspaceTests
         const int Keys = 300;
         var orders = new MovingKeyspace(new PlaceOrder(1, IsSorted: true), isAtNewestLevel: true);
         for (var key = 0; key < Keys; key++)
-            await orders.Keys.PutAsync($"k{key:000}", new string('v', 40_000));      // the copy scans several times
+            await orders.Keys.TryPutAsync($"k{key:000}", new string('v', 40_000));      // the copy scans several times
         var source = Assert.Single(orders.Groups.Values);
         source.IsCold = true;
 
-        Assert.True((await orders.Keys.GetAsync("k007")).Found);
+        Assert.True((await orders.Keys.TryGetAsync("k007")).Found);
         var afterLookup = source.PrefetchedRows;
         Assert.Equal(Keys, await CountAsync(orders.Keys));
         var afterScan = source.PrefetchedRows;
@@ -54,7 +54,7 @@ public sealed class ColdKeyspaceTests
         var orders = new MovingKeyspace(new PlaceOrder(1, IsSorted: true));
         var keys = isKeyspace ? orders.Keys : new KeyValueClient(new AppliedGroup(new KeyValueMachine()));
         for (var key = 0; key < 150; key++)
-            await keys.PutAsync($"k{key:000}", new string('v', 60_000));
+            await keys.TryPutAsync($"k{key:000}", new string('v', 60_000));
 
         var pages = await keys.ScanPagesAsync("k"u8.ToArray(), keysOnly: true).ToListAsync();
 

@@ -38,7 +38,7 @@ public sealed class FuturePositionTests : IDisposable
         _cluster.Await(Users.SplitAsync(Users.Shards[0]));
         _cluster.Wait(5);
         var position = _cluster.Await(Users.PositionAsync(default));
-        _cluster.Await(new KeyValueClient(Users.Keys).PutAsync("ann", "1"));
+        _cluster.Await(new KeyValueClient(Users.Keys).TryPutAsync("ann", "1"));
 
         Assert.NotEqual(Users.Shards.Count, atClient.Shards.Count);
         Assert.Equal("ann", _cluster.Await(FirstKeyAsync(atClient, position)));
@@ -49,7 +49,7 @@ public sealed class FuturePositionTests : IDisposable
     public void A_read_refuses_a_revision_from_the_future(ReadMode mode)
     {
         var keys = new KeyValueClient(Users.Keys);
-        var revision = _cluster.Await(keys.PutAsync("ann", "1")).Revision;
+        var revision = _cluster.Await(keys.TryPutAsync("ann", "1")).Revision;
 
         var (reached, future) = (Read(revision), Read(revision + 1_000));
 
@@ -57,7 +57,7 @@ public sealed class FuturePositionTests : IDisposable
         Assert.Equal((Outcome.Failed, false), (future.Outcome, future.Found));
         Assert.Contains($"for this key, not {revision + 1_000}: at-least needs", future.Error);
 
-        GetResult Read(long atLeast) => _cluster.Await(keys.GetRecentAsync("ann"u8.ToArray(), mode, atLeast));
+        GetResult Read(long atLeast) => _cluster.Await(keys.TryGetRecentAsync("ann"u8.ToArray(), mode, atLeast));
     }
 
     private static async Task<string> FirstKeyAsync(IKeyspace keyspace, string position)

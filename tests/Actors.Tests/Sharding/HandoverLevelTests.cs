@@ -14,7 +14,7 @@ public sealed class HandoverLevelTests
         for (var moment = 0; ; moment++)
         {
             var orders = new MovingKeyspace();
-            await orders.Keys.PutAsync("a/b/c", "x");
+            await orders.Keys.TryPutAsync("a/b/c", "x");
             await orders.BeginAsync(isSplit: false, 1);
             var source = orders.Groups[new("orders.s2")];
             var left = moment;
@@ -49,12 +49,12 @@ public sealed class HandoverLevelTests
     {
         var orders = new MovingKeyspace();
         var source = orders.Groups[new("orders.s1")];
-        await source.SubmitAsync(new RangeStep(RangeStepKind.Give) { Number = 1, Range = orders.Keyspace.Map!.RangeOf(0) }.Encode());
+        await source.TrySubmitAsync(new RangeStep(RangeStepKind.Give) { Number = 1, Range = orders.Keyspace.Map!.RangeOf(0) }.Encode());
         var withoutLevels = new RangeRead(RangeReadKind.All, 1, 1, StateCursor.Start).Encode()[..^2];
-        Assert.Equal(Outcome.Ok, (await source.QueryAsync(withoutLevels)).Outcome);
+        Assert.Equal(Outcome.Ok, (await source.TryQueryAsync(withoutLevels)).Outcome);
 
         source.RaiseLevel(machineLevel: 1);
 
-        Assert.Contains("lower level", (await source.QueryAsync(withoutLevels)).Error, StringComparison.Ordinal);
+        Assert.Contains("lower level", (await source.TryQueryAsync(withoutLevels)).Error, StringComparison.Ordinal);
     }
 }

@@ -78,7 +78,7 @@ public sealed class HandoverTests
         var orders = new MovingKeyspace(new PlaceOrder(1, IsSorted: true));
         Assert.False(await orders.BeginAsync(isSplit: true, 0));
         for (var i = 0; i < 100; i++)
-            await orders.Keys.PutAsync($"customer{i:D2}/name", "x");
+            await orders.Keys.TryPutAsync($"customer{i:D2}/name", "x");
         await orders.ReshapeAsync(isSplit: true, 0);
         Assert.Equal([50, 50], (await orders.Table.ReadAsync()).Shards.Select(shard => orders.Groups[shard.Group].Places.Count));
     }
@@ -90,8 +90,8 @@ public sealed class HandoverTests
         var map = orders.Keyspace.Map!;
         var busy = Enumerable.Range(0, 100).Select(i => $"z{i}").Where(key => map.Find(PlaceOf(key)) == 0).Take(8).ToList();
         for (var i = 0; i < 4_000; i++)
-            await orders.Keys.PutAsync(i < 1_000 ? $"quiet{i}" : busy[i % busy.Count], "x");
-        var middle = await orders.Groups[map.Shards[0].Group].QueryAsync(new[] { ShardRequest.MiddleOfWrites });
+            await orders.Keys.TryPutAsync(i < 1_000 ? $"quiet{i}" : busy[i % busy.Count], "x");
+        var middle = await orders.Groups[map.Shards[0].Group].TryQueryAsync(new[] { ShardRequest.MiddleOfWrites });
         Assert.Equal(4, busy.Count(key => PlaceOf(key).AsSpan().SequenceCompareTo(middle.Payload.Span) < 0));
 
         byte[] PlaceOf(string key) => map.Order.PlaceOf(Encoding.UTF8.GetBytes(key));
@@ -102,7 +102,7 @@ public sealed class HandoverTests
     {
         var orders = new MovingKeyspace(new PlaceOrder(1, IsSorted: true));
         for (var i = 0; i < 3_000; i++)
-            await orders.Keys.PutAsync($"{prefix}{i:D4}", "x");
+            await orders.Keys.TryPutAsync($"{prefix}{i:D4}", "x");
         var e = await Assert.ThrowsAsync<OperationFailedException>(() => orders.Keyspace.SplitWritesAsync(orders.Keyspace.Shards[0]));
         Assert.StartsWith("no split would divide the writes of orders.s1", e.Message, StringComparison.Ordinal);
     }
@@ -122,7 +122,7 @@ public sealed class HandoverTests
         int Write()
         {
             for (var i = 0; i < 10; i++)
-                orders.Keys.PutAsync($"{written++}", "x").GetAwaiter().GetResult();
+                orders.Keys.TryPutAsync($"{written++}", "x").GetAwaiter().GetResult();
             return 0;
         }
     }
@@ -133,18 +133,18 @@ public sealed class HandoverTests
     public async Task A_region_that_is_new_gets_a_shard_of_its_own(string region, bool isNew)
     {
         var orders = new MovingKeyspace(new PlaceOrder(0, HasHomes: true));
-        await orders.Keys.PutAsync("0/a", "0");
-        await orders.Keys.PutAsync("1/a", "1");
-        await orders.Keys.PutAsync("2/a", "2");
+        await orders.Keys.TryPutAsync("0/a", "0");
+        await orders.Keys.TryPutAsync("1/a", "1");
+        await orders.Keys.TryPutAsync("2/a", "2");
         NodeId added = new("new");
         var settings = new KeyspaceSettings { Name = "orders", HasHomes = true, Copies = 1, Nodes = [added], Zones = new Dictionary<NodeId, string> { [added] = region }, StateMachine = () => new KeyValueMachine() };
         if (isNew)
-            Assert.Equal($"a key of keyspace 'orders' must begin with one of its regions, not with '{region}': 0, 1, 2", (await orders.Keys.PutAsync($"{region}/a", "x")).Error);
+            Assert.Equal($"a key of keyspace 'orders' must begin with one of its regions, not with '{region}': 0, 1, 2", (await orders.Keys.TryPutAsync($"{region}/a", "x")).Error);
 
         orders.Keyspace.Open(await orders.Table.ChangeAsync(map => map.Extend(region, settings)));
         await orders.Mover.RunAsync();
         orders.Keyspace.Refresh();
-        await orders.Keys.PutAsync($"{region}/a", region);
+        await orders.Keys.TryPutAsync($"{region}/a", region);
         var map = await orders.Table.ReadAsync();
         Assert.Equal(isNew ? 4 : 3, map.Shards.Count);
         Assert.All(map.Shards, shard => Assert.Equal([shard.Home], orders.Groups[shard.Group].Places.Select(place => map.Order.RegionOf(place))));
@@ -154,15 +154,15 @@ public sealed class HandoverTests
     public async Task An_idempotency_token_counts_after_its_key_has_moved()
     {
         var orders = new MovingKeyspace();
-        var first = await orders.Keys.IncrementAsync("count"u8.ToArray(), token: "t"u8.ToArray());
+        var first = await orders.Keys.TryIncrementAsync("count"u8.ToArray(), token: "t"u8.ToArray());
         for (var i = 0; i < 5; i++)
         {
             await orders.SplitAllAsync();
-            Assert.Equal(first.Number, (await orders.Keys.IncrementAsync("count"u8.ToArray(), token: "t"u8.ToArray())).Number);
+            Assert.Equal(first.Number, (await orders.Keys.TryIncrementAsync("count"u8.ToArray(), token: "t"u8.ToArray())).Number);
         }
 
-        Assert.Equal("1", (await orders.Keys.GetAsync("count")).Value.ToText());
-        Assert.Equal(Outcome.TokenReused, (await orders.Keys.IncrementAsync("count"u8.ToArray(), 2, "t"u8.ToArray())).Outcome);
+        Assert.Equal("1", (await orders.Keys.TryGetAsync("count")).Value.ToText());
+        Assert.Equal(Outcome.TokenReused, (await orders.Keys.TryIncrementAsync("count"u8.ToArray(), 2, "t"u8.ToArray())).Outcome);
     }
 
     [Fact, Gate]
@@ -171,12 +171,12 @@ public sealed class HandoverTests
         var orders = new MovingKeyspace();
         for (var (i, last) = (0, 0L); i < 6; i++)
         {
-            var written = await orders.Keys.PutAsync("a", $"{i}");
+            var written = await orders.Keys.TryPutAsync("a", $"{i}");
             Assert.True(written.Revision > last, $"{written.Revision} after {last}");
             last = written.Revision;
-            Assert.Equal(last, (await orders.Keys.GetAsync("a")).Revision);
+            Assert.Equal(last, (await orders.Keys.TryGetAsync("a")).Revision);
             await orders.SplitAllAsync();
-            Assert.Equal(last, (await orders.Keys.GetAsync("a")).Revision);
+            Assert.Equal(last, (await orders.Keys.TryGetAsync("a")).Revision);
         }
     }
 
@@ -184,13 +184,13 @@ public sealed class HandoverTests
     public async Task A_shard_that_lost_a_part_of_its_log_serves_nothing_until_the_map_has_confirmed_its_range()
     {
         var orders = new MovingKeyspace();
-        await orders.Keys.PutAsync("a", "1");
+        await orders.Keys.TryPutAsync("a", "1");
         var (map, place) = (await orders.Table.ReadAsync(), ShardKey.Hash("a"u8));
         var group = map.Shards[map.Find(place)].Group;
         orders.Groups[group].AcceptLoss();
-        Assert.Equal(Outcome.Unavailable, (await orders.Keys.GetAsync("a"u8.ToArray(), timeout: TimeSpan.FromMilliseconds(50))).Outcome);
+        Assert.Equal(Outcome.Unavailable, (await orders.Keys.TryGetAsync("a"u8.ToArray(), timeout: TimeSpan.FromMilliseconds(50))).Outcome);
         await orders.Mover.ConfirmAsync(group);
-        Assert.Equal("1", (await orders.Keys.GetAsync("a")).Value.ToText());
+        Assert.Equal("1", (await orders.Keys.TryGetAsync("a")).Value.ToText());
     }
 
     [Fact, Gate]
@@ -199,13 +199,13 @@ public sealed class HandoverTests
         var orders = new MovingKeyspace();
         var value = new string('x', 300);
         for (var i = 0; i < 5_000; i++)
-            await orders.Keys.PutAsync($"{i}", value);
-        await orders.Keys.PutAsync("long"u8.ToArray(), new byte[KeyValueLimits.MaxValueBytes]);        // longer than a chunk
+            await orders.Keys.TryPutAsync($"{i}", value);
+        await orders.Keys.TryPutAsync("long"u8.ToArray(), new byte[KeyValueLimits.MaxValueBytes]);        // longer than a chunk
         for (var i = 0; i < 3; i++)
             await orders.SplitAllAsync();
         await orders.ReshapeAsync(isSplit: false, 5);
         Assert.Equal(5_001, (await orders.Keys.ScanAllAsync()).Distinct().Count());
-        Assert.Equal(KeyValueLimits.MaxValueBytes, (await orders.Keys.GetAsync("long")).Value.Length);
+        Assert.Equal(KeyValueLimits.MaxValueBytes, (await orders.Keys.TryGetAsync("long")).Value.Length);
         foreach (var shard in (await orders.Table.ReadAsync()).Groups)
             Assert.All(orders.Groups[shard.Group].Places, place => Assert.True(orders.Keyspace.Map!.RangeOf(shard.Group)?.Contains(place)));
     }
@@ -232,10 +232,10 @@ public sealed class HandoverTests
 
     private static async Task<string> StepAsync(KeyValueClient client, int step, string key) => step switch
     {
-        0 => (await client.GetAsync(key)) is var get ? $"{get.Found} {get.Value.ToText()}" : "",
-        1 => (await client.PutAsync(key, key)) is var put ? $"{put.Changed}" : "",
-        2 => (await client.DeleteAsync(key)) is var delete ? $"{delete.Changed}" : "",
-        _ => (await client.IncrementAsync(key)) is var sum ? $"{sum.Number}" : "",
+        0 => (await client.TryGetAsync(key)) is var get ? $"{get.Found} {get.Value.ToText()}" : "",
+        1 => (await client.TryPutAsync(key, key)) is var put ? $"{put.Changed}" : "",
+        2 => (await client.TryDeleteAsync(key)) is var delete ? $"{delete.Changed}" : "",
+        _ => (await client.TryIncrementAsync(key)) is var sum ? $"{sum.Number}" : "",
     };
 
     /// <summary>A group that stops to answer.</summary>
@@ -245,9 +245,9 @@ public sealed class HandoverTests
 
         public GroupId Id => group.Id;
 
-        public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) => answers() ? group.SubmitAsync(command, token, timeout) : Task.FromResult(None);
+        public Task<GroupReply> TrySubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) => answers() ? group.TrySubmitAsync(command, token, timeout) : Task.FromResult(None);
 
-        public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) => answers() ? group.QueryAsync(query, mode, timeout) : Task.FromResult(None);
+        public Task<GroupReply> TryQueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) => answers() ? group.TryQueryAsync(query, mode, timeout) : Task.FromResult(None);
 
         public IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) => group.WatchAsync(prefix, after, cancellation);
 

@@ -21,7 +21,7 @@ public sealed class HandoverWatchTests
             for (var i = 0; i < 300; i++)
             {
                 var key = $"{random.Next(20)}";
-                await orders.Keys.PutAsync(key, $"{i}");
+                await orders.Keys.TryPutAsync(key, $"{i}");
                 expected.TryAdd(key, []);
                 expected[key].Add($"{i}");
                 if (i % 25 == 24)
@@ -59,7 +59,7 @@ public sealed class HandoverWatchTests
         var start = await late.PositionAsync(default);
         for (var i = 0; i < 3; i++)
         {
-            await orders.Keys.PutAsync($"{shardKey}/x", $"{i}");
+            await orders.Keys.TryPutAsync($"{shardKey}/x", $"{i}");
             await orders.ReshapeAsync(isSplit: i % 2 == 1, i % 2 == 1 ? 0 : 1);
         }
 
@@ -75,7 +75,7 @@ public sealed class HandoverWatchTests
         var other = orders.OpenOnOtherNode(id => id == second ? new LateGroup(orders.Groups[id], Move, TimeProvider.System) : orders.Groups[id]);
         var start = await other.PositionAsync(default);
         Assert.True(hasMoved);
-        await orders.Keys.PutAsync(key, "2");
+        await orders.Keys.TryPutAsync(key, "2");
         Assert.Equal(["2"], await other.WatchAsync(default, start).Values().TakeAsync(1));
 
         // The first shard has given its position, and the second has not.
@@ -84,9 +84,9 @@ public sealed class HandoverWatchTests
             if (hasMoved)
                 return 0;
             hasMoved = true;
-            orders.Keys.PutAsync(key, "0").GetAwaiter().GetResult();
+            orders.Keys.TryPutAsync(key, "0").GetAwaiter().GetResult();
             orders.ReshapeAsync(isSplit: false, 0).GetAwaiter().GetResult();
-            orders.Keys.PutAsync(key, "1").GetAwaiter().GetResult();
+            orders.Keys.TryPutAsync(key, "1").GetAwaiter().GetResult();
             return 0;
         }
     }
@@ -95,10 +95,10 @@ public sealed class HandoverWatchTests
     public async Task A_watch_of_one_shard_key_begins_at_a_revision_of_an_earlier_group()
     {
         var orders = new MovingKeyspace();
-        var (first, written) = ((await orders.Keys.PutAsync("a/0", "0")).Revision, 10);
+        var (first, written) = ((await orders.Keys.TryPutAsync("a/0", "0")).Revision, 10);
         for (var i = 1; i <= written; i++)
         {
-            await orders.Keys.PutAsync($"a/{i % 2}", $"{i}");
+            await orders.Keys.TryPutAsync($"a/{i % 2}", $"{i}");
             if (i % 3 == 0)
                 await orders.SplitAllAsync();
         }
@@ -111,12 +111,12 @@ public sealed class HandoverWatchTests
     public async Task A_watch_of_one_shard_key_goes_on_when_other_keys_of_its_shard_have_moved()
     {
         var orders = new MovingKeyspace();
-        var (start, first) = (await orders.Keyspace.PositionAsync("a/"u8.ToArray()), (await orders.Keys.PutAsync("a/0", "0")).Revision);
+        var (start, first) = (await orders.Keyspace.PositionAsync("a/"u8.ToArray()), (await orders.Keys.TryPutAsync("a/0", "0")).Revision);
         for (var i = 0; i < 50; i++)
-            await orders.Keys.PutAsync($"other{i}", "x");
+            await orders.Keys.TryPutAsync($"other{i}", "x");
         for (var i = 0; i < 3; i++)
             await orders.SplitAllAsync();
-        await orders.Keys.PutAsync("a/1", "1");
+        await orders.Keys.TryPutAsync("a/1", "1");
 
         Assert.Equal(["0", "1"], await orders.Keyspace.WatchAsync("a/"u8.ToArray(), start).Values().TakeAsync(2));
         Assert.Equal(["1"], (await orders.Keys.WatchAsync("a/"u8.ToArray(), first).TakeAsync(1)).Select(change => change.Value.ToText()));
@@ -127,12 +127,12 @@ public sealed class HandoverWatchTests
     {
         var orders = new MovingKeyspace();
         var start = await orders.Keyspace.PositionAsync(default);
-        await orders.Keys.PutAsync("a/0", "0");
+        await orders.Keys.TryPutAsync("a/0", "0");
         for (var i = 0; i < 80; i++)
             await orders.ReshapeAsync(isSplit: i % 2 == 0, 0);
         await Assert.ThrowsAsync<CompactedException>(() => orders.Keyspace.WatchAsync(default, start).TakeAsync(1));
         var next = orders.Keyspace.WatchAsync("a/"u8.ToArray()).Values().TakeAsync(1);
-        await orders.Keys.PutAsync("a/0", "1");        // the groups answer at once, so the watch has its position already
+        await orders.Keys.TryPutAsync("a/0", "1");        // the groups answer at once, so the watch has its position already
         Assert.Equal(["1"], await next);
     }
 }

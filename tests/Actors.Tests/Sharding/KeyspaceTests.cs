@@ -41,8 +41,8 @@ public sealed class KeyspaceTests
     {
         var keys = new KeyValueClient(Open(shards: 2, parts: 0).Keys);
         for (var i = 0; i < 5_000; i++)
-            await keys.PutAsync($"other/{i}", "");
-        await keys.PutAsync("wanted/1", "x");
+            await keys.TryPutAsync($"other/{i}", "");
+        await keys.TryPutAsync("wanted/1", "x");
         Assert.Equal(["wanted/1 x"], await keys.ScanAllAsync("wanted", limit: 10));
     }
 
@@ -52,8 +52,9 @@ public sealed class KeyspaceTests
         var keyspace = Open(shards: 3, parts: 2);
         const string Refusal = "key 'greeting' has fewer parts than the shard key of keyspace 'orders', which has 2: parts are separated by '/'";
         var keys = new KeyValueClient(keyspace.Keys);
-        Assert.Equal((Outcome.Failed, Refusal), ((await keys.PutAsync("greeting", "x")) is var put ? (put.Outcome, put.Error) : default));
-        Assert.Equal((Outcome.Failed, Refusal), ((await keys.ScanAsync("", after: "greeting")) is var scan ? (scan.Outcome, scan.Error) : default));
+        Assert.Equal(
+            (Outcome.Failed, Refusal), ((await keys.TryPutAsync("greeting", "x")) is var put ? (put.Outcome, put.Error) : default));
+        Assert.Equal((Outcome.Failed, Refusal), ((await keys.TryScanAsync("", after: "greeting")) is var scan ? (scan.Outcome, scan.Error) : default));
         Assert.StartsWith(Refusal, Assert.Throws<ArgumentException>(() => keyspace.Of("greeting"u8.ToArray())).Message, StringComparison.Ordinal);
     }
 
@@ -62,9 +63,9 @@ public sealed class KeyspaceTests
     {
         var keyspace = Open(shards: 1, parts: 1, () => new CountingMachine());
         var (first, second) = (keyspace.Of("a/1"u8.ToArray()), keyspace.Of("b"u8.ToArray()));
-        await first.SubmitAsync("x"u8.ToArray());
-        await first.SubmitAsync("y"u8.ToArray());
-        await second.SubmitAsync("x"u8.ToArray());
+        await first.TrySubmitAsync("x"u8.ToArray());
+        await first.TrySubmitAsync("y"u8.ToArray());
+        await second.TrySubmitAsync("x"u8.ToArray());
         Assert.Equal("2: x y", await CountAsync(first));
         Assert.Equal("2: x y", await CountAsync(keyspace.Of("a/2"u8.ToArray())));
         Assert.Equal("1: x", await CountAsync(second));
@@ -72,7 +73,7 @@ public sealed class KeyspaceTests
 
         Assert.Equal(["x", "y"], (await first.WatchAsync(default, after: 0, default).TakeAsync(2)).Select(change => change.Key.ToText()));
 
-        static async Task<string> CountAsync(IReplicatedGroup group) => Encoding.UTF8.GetString((await group.QueryAsync(default)).Payload.Span);
+        static async Task<string> CountAsync(IReplicatedGroup group) => Encoding.UTF8.GetString((await group.TryQueryAsync(default)).Payload.Span);
     }
 
     [Fact]
@@ -81,7 +82,7 @@ public sealed class KeyspaceTests
         var keyspace = Open(shards: 5, parts: 0);
         var keys = new KeyValueClient(keyspace.Keys);
         for (var i = 0; i < 20; i++)
-            await keys.PutAsync($"{(i % 2 == 0 ? "even" : "odd")}/{i}", "x");
+            await keys.TryPutAsync($"{(i % 2 == 0 ? "even" : "odd")}/{i}", "x");
         var start = $"orders:0:{string.Join('.', Enumerable.Repeat(0, 5))}";
 
         var all = await keyspace.WatchAsync(default, start).TakeAsync(20);
@@ -125,10 +126,10 @@ public sealed class KeyspaceTests
 
     private static async Task<string> StepAsync(KeyValueClient client, int step, string key) => step switch
     {
-        0 => (await client.GetAsync(key)) is var get ? $"{get.Found} {get.Value.ToText()}" : "",
-        1 => (await client.PutAsync(key, key)) is var put ? $"{put.Changed}" : "",
-        2 => (await client.DeleteAsync(key)) is var delete ? $"{delete.Changed}" : "",
-        _ => (await client.PutAsync(key, "new", Precondition.IfMissing)) is var put ? $"{put.Changed} {put.ConditionFailed}" : "",
+        0 => (await client.TryGetAsync(key)) is var get ? $"{get.Found} {get.Value.ToText()}" : "",
+        1 => (await client.TryPutAsync(key, key)) is var put ? $"{put.Changed}" : "",
+        2 => (await client.TryDeleteAsync(key)) is var delete ? $"{delete.Changed}" : "",
+        _ => (await client.TryPutAsync(key, "new", Precondition.IfMissing)) is var put ? $"{put.Changed} {put.ConditionFailed}" : "",
     };
 
     /// <summary>Stores each command as a key, and counts its keys.</summary>

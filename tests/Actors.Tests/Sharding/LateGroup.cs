@@ -11,19 +11,19 @@ internal sealed class LateGroup(IReplicatedGroup inner, Func<int> delayMs, TimeP
 {
     public GroupId Id => inner.Id;
 
-    public async Task<GroupReply> SubmitAsync(
+    public async Task<GroupReply> TrySubmitAsync(
         ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
     {
         await PauseAsync().ConfigureAwait(false);
-        var reply = await inner.SubmitAsync(command, token, timeout).ConfigureAwait(false);
+        var reply = await inner.TrySubmitAsync(command, token, timeout).ConfigureAwait(false);
         await PauseAsync().ConfigureAwait(false);
         return reply;
     }
 
-    public async Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
+    public async Task<GroupReply> TryQueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
     {
         await PauseAsync().ConfigureAwait(false);
-        var reply = await inner.QueryAsync(query, mode, timeout).ConfigureAwait(false);
+        var reply = await inner.TryQueryAsync(query, mode, timeout).ConfigureAwait(false);
         await PauseAsync().ConfigureAwait(false);
         return reply;
     }

@@ -30,7 +30,7 @@ public sealed class LogBudgetTests
         var client = new KeyValueClient(cluster["n1"].Node.Balancers[0].Keyspace.Keys);
 
         for (var i = 0; i < 100; i++)
-            Assert.Equal(Outcome.Ok, cluster.Await(client.PutAsync("one"u8.ToArray(), new byte[60_000])).Outcome);
+            Assert.Equal(Outcome.Ok, cluster.Await(client.TryPutAsync("one"u8.ToArray(), new byte[60_000])).Outcome);
         cluster.Wait(3);
 
         var bytes = cluster["n1"].Machine.Disk.Scan(Table.Log, [], null).Sum(entry => (long)entry.Value.Length);

@@ -33,6 +33,6 @@ public sealed class MergedTokenTests : BackupStory
     private List<long> Increment(string key, string token) =>
     [
         .. Enumerable.Range(0, 3)
-            .Select(i => Cluster.Await(Keys("orders").IncrementAsync(key, token: Encoding.UTF8.GetBytes($"{token} {i}"))).Number),
+            .Select(i => Cluster.Await(Keys("orders").TryIncrementAsync(key, token: Encoding.UTF8.GetBytes($"{token} {i}"))).Number),
     ];
 }

@@ -34,7 +34,7 @@ internal sealed class MovingKeyspace
             StateMachine = () => new KeyValueMachine(),
         }.Validated();
         var (founded, maps) = (ShardMap.Found(settings), new AppliedGroup(new KeyValueMachine()));
-        new KeyValueClient(maps).PutAsync("orders"u8.ToArray(), founded.Encode()).GetAwaiter().GetResult();
+        new KeyValueClient(maps).TryPutAsync("orders"u8.ToArray(), founded.Encode()).GetAwaiter().GetResult();
         Table = new ShardMapTable(maps, "orders");
         Keyspace = new Keyspace("orders", order, id => Groups.GetOrAdd(id, NewShard), TimeSpan.FromSeconds(5));
         Keyspace.Refresh = () => Open(Keyspace, Table.ReadAsync().GetAwaiter().GetResult());

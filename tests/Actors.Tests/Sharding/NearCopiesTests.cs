@@ -45,7 +45,7 @@ public sealed class NearCopiesTests
         foreach (var seconds in (int[])[1, 60, 2])
             _ages.Enqueue(TimeSpan.FromSeconds(seconds));
 
-        var page = await Keys.ScanAsync(default, mode: ReadMode.Stale);
+        var page = await Keys.TryScanAsync(default, mode: ReadMode.Stale);
 
         Assert.Equal(TimeSpan.FromSeconds(60), page.Age);
     }
@@ -53,17 +53,17 @@ public sealed class NearCopiesTests
     [Fact]
     public async Task A_key_is_fetched_once_and_its_copy_follows_the_changes()
     {
-        await Keys.PutAsync(Key, "1"u8.ToArray());
+        await Keys.TryPutAsync(Key, "1"u8.ToArray());
         await FollowedAsync();
         Assert.Equal("1", await ReadAsync());
         var fetches = _fetches;
         for (var i = 2; i < 10; i++)
         {
-            await Keys.PutAsync(Key, Encoding.UTF8.GetBytes($"{i}"));
+            await Keys.TryPutAsync(Key, Encoding.UTF8.GetBytes($"{i}"));
             await UntilReadAsync($"{i}");
         }
 
-        await Keys.DeleteAsync(Key);
+        await Keys.TryDeleteAsync(Key);
         await UntilReadAsync(null);
         Assert.Equal(fetches, _fetches);
     }
@@ -74,7 +74,7 @@ public sealed class NearCopiesTests
     public async Task First_reads_of_a_key_share_one_fetch_and_count_their_age_from_its_beginning(bool isFollowed)
     {
         var other = Encoding.UTF8.GetBytes("paper/8");
-        await Keys.PutAsync(other, "1"u8.ToArray());
+        await Keys.TryPutAsync(other, "1"u8.ToArray());
         if (isFollowed)
             await FollowedAsync();
         var (far, fetches) = (new TaskCompletionSource(), _fetches);
@@ -96,10 +96,10 @@ public sealed class NearCopiesTests
     [Fact]
     public async Task A_fetch_that_ends_late_does_not_replace_a_newer_copy()
     {
-        await Keys.PutAsync(Key, "old"u8.ToArray());
+        await Keys.TryPutAsync(Key, "old"u8.ToArray());
         await FollowedAsync();
         var other = Encoding.UTF8.GetBytes("paper/8");
-        await Keys.PutAsync(other, "old"u8.ToArray());
+        await Keys.TryPutAsync(other, "old"u8.ToArray());
         var late = new TaskCompletionSource();
         var reading = _copies.GetAsync(other, async _ =>
         {
@@ -107,7 +107,7 @@ public sealed class NearCopiesTests
             await late.Task;
             return old;
         }, TimeSpan.FromMinutes(1));       // the other reads have another time-out, so they do not wait for this fetch
-        await Keys.PutAsync(other, "new"u8.ToArray());
+        await Keys.TryPutAsync(other, "new"u8.ToArray());
         await UntilReadAsync("new", other);
         late.SetResult();
         Assert.Equal("old", KeyValueCodec.ReadGetReply(await reading).Value.ToText());       // the answer was true when the read began
@@ -117,10 +117,10 @@ public sealed class NearCopiesTests
     [Fact]
     public async Task A_value_that_was_fetched_in_place_of_an_old_copy_stays_when_the_shard_is_cut_off()
     {
-        await Keys.PutAsync(Key, "1"u8.ToArray());
+        await Keys.TryPutAsync(Key, "1"u8.ToArray());
         await FollowedAsync();
         _isCutOff = true;
-        await Keys.PutAsync(Key, "2"u8.ToArray());
+        await Keys.TryPutAsync(Key, "2"u8.ToArray());
         _time.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal("2", await ReadAsync());
         _fetch = _ => CutOffAsync();
@@ -130,12 +130,12 @@ public sealed class NearCopiesTests
     [Fact, Gate]
     public async Task Copies_become_older_while_a_shard_no_longer_serves_the_range_in_the_map_of_this_node()
     {
-        await Keys.PutAsync(Key, "1"u8.ToArray());
+        await Keys.TryPutAsync(Key, "1"u8.ToArray());
         await FollowedAsync();
         var source = _keyspace.Map!.Shards[0].Group;
         var range = _keyspace.Map.RangeOf(0) is var whole ? whole with { From = whole.Middle([])! } : whole;
-        Assert.Equal(Outcome.Ok, (await _keyspace.Group(source).SubmitAsync(new RangeStep(RangeStepKind.Give) { Number = 2, Range = range }.Encode())).Outcome);
-        Assert.Equal(Outcome.Ok, (await _keyspace.Group(source).SubmitAsync(new RangeStep(RangeStepKind.Seal) { Number = 2 }.Encode())).Outcome);
+        Assert.Equal(Outcome.Ok, (await _keyspace.Group(source).TrySubmitAsync(new RangeStep(RangeStepKind.Give) { Number = 2, Range = range }.Encode())).Outcome);
+        Assert.Equal(Outcome.Ok, (await _keyspace.Group(source).TrySubmitAsync(new RangeStep(RangeStepKind.Seal) { Number = 2 }.Encode())).Outcome);
         _time.Advance(TimeSpan.FromSeconds(4));
         var refreshes = _refreshes;
         await Poll.UntilAsync(() => _refreshes >= refreshes + 2, "two requests for a later map");
@@ -145,7 +145,7 @@ public sealed class NearCopiesTests
     [Fact, Gate]
     public async Task Copies_stay_fresh_when_the_map_changes_and_no_range_moves()
     {
-        await Keys.PutAsync(Key, "1"u8.ToArray());
+        await Keys.TryPutAsync(Key, "1"u8.ToArray());
         await FollowedAsync();
         _keyspace.Open(_keyspace.Map!.Next());
         _time.Advance(TimeSpan.FromSeconds(4));
@@ -177,7 +177,7 @@ public sealed class NearCopiesTests
     private Task<GroupReply> FetchAsync(byte[] key)
     {
         _fetches++;
-        return _keyspace.Keys.QueryAsync(KeyValueCodec.WriteQuery(new KeyValueQuery { Op = KeyValueOp.Get, Key = key }));
+        return _keyspace.Keys.TryQueryAsync(KeyValueCodec.WriteQuery(new KeyValueQuery { Op = KeyValueOp.Get, Key = key }));
     }
 
     private static Task<GroupReply> CutOffAsync() => Task.FromResult(new GroupReply(Outcome.Unavailable, default, 0, default, "cut off"));
@@ -208,11 +208,11 @@ public sealed class NearCopiesTests
     {
         public GroupId Id => inner.Id;
 
-        public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) => inner.SubmitAsync(command, token, timeout);
+        public Task<GroupReply> TrySubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) => inner.TrySubmitAsync(command, token, timeout);
 
-        public async Task<GroupReply> QueryAsync(
+        public async Task<GroupReply> TryQueryAsync(
             ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
-            await inner.QueryAsync(query, mode, timeout) with { Age = test._ages.TryDequeue(out var age) ? age : default };
+            await inner.TryQueryAsync(query, mode, timeout) with { Age = test._ages.TryDequeue(out var age) ? age : default };
 
         public IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) => WatchWithPositionsAsync(prefix, after, cancellation);
 

@@ -25,7 +25,7 @@ public sealed class NearHoldersTests : IDisposable
         var home = new Keyspace("articles", map.Order, _ => shard, TimeSpan.FromSeconds(5));
         home.Open(map);
         foreach (var key in Keys)
-            new KeyValueClient(home.Keys).PutAsync(key, key).GetAwaiter().GetResult();
+            new KeyValueClient(home.Keys).TryPutAsync(key, key).GetAwaiter().GetResult();
         _simulation.Network.ReplicaName = _ => ReplicationNode.Name;
         foreach (var node in Region)
         {
@@ -40,7 +40,7 @@ public sealed class NearHoldersTests : IDisposable
                 keyspace.Open(map);
                 var holders = context.ActorOf(NearHolders.Props(keyspace, context.Id, Region, context.Peers), ReplicationNode.Name);
                 var holder = Handle(new GroupId(keyspace.Name), message => holders.Tell(message, Akka.Actor.ActorRefs.NoSender));
-                keyspace.AskHolder = (query, timeout) => holder.QueryAsync(query, ReadMode.Near, timeout);
+                keyspace.AskHolder = (query, timeout) => holder.TryQueryAsync(query, ReadMode.Near, timeout);
                 _clients[node] = new KeyValueClient(keyspace.Keys);
             });
         }
@@ -92,13 +92,13 @@ public sealed class NearHoldersTests : IDisposable
             return;
         if (query.Content.Span[0] == ShardRequest.InSpace)
             _fetches.Add(context.Id);
-        context.After(RoundTrip, () => query.Complete(shard.QueryAsync(query.Content).GetAwaiter().GetResult()));
+        context.After(RoundTrip, () => query.Complete(shard.TryQueryAsync(query.Content).GetAwaiter().GetResult()));
     }
 
     private GetResult[] Read(NodeId node, TimeSpan? timeout = null)
     {
         Task<GetResult[]>? reads = null;
-        _simulation.After(TimeSpan.FromMilliseconds(10), () => reads = Task.WhenAll(Keys.Select(key => _clients[node].GetAsync(Encoding.UTF8.GetBytes(key), ReadMode.Near, timeout))));
+        _simulation.After(TimeSpan.FromMilliseconds(10), () => reads = Task.WhenAll(Keys.Select(key => _clients[node].TryGetAsync(Encoding.UTF8.GetBytes(key), ReadMode.Near, timeout))));
         _simulation.RunUntil(() => reads is { IsCompleted: true }, TimeSpan.FromSeconds(10));
         return reads!.GetAwaiter().GetResult();
     }

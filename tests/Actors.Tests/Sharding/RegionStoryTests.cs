@@ -203,7 +203,7 @@ public sealed class RegionStoryTests : IDisposable
             + $"first start 3 more there, or run 'actors regions close {region}'",
             Refusal(Admin.DecommissionAsync(["n4", "n5", "n6"])));
 
-        _cluster.Await(new KeyValueClient(Users.Keys).DeleteAsync($"{region}/bob"));
+        _cluster.Await(new KeyValueClient(Users.Keys).TryDeleteAsync($"{region}/bob"));
         _cluster.Await(Admin.CloseRegionAsync(region));
         _cluster.Await(Admin.CloseRegionAsync(region));
         _cluster.Retire("n4", "n5", "n6");
@@ -218,7 +218,7 @@ public sealed class RegionStoryTests : IDisposable
         AwaitCleanStatus();
         _cluster.Await(Admin.OpenRegionAsync(region));
         AwaitWrite($"{region}/bob");
-        Assert.True(_cluster.Await(new KeyValueClient(Users.Keys).GetAsync("eu/ann")).Found);
+        Assert.True(_cluster.Await(new KeyValueClient(Users.Keys).TryGetAsync("eu/ann")).Found);
     }
 
     [Fact, Gate]
@@ -403,7 +403,7 @@ public sealed class RegionStoryTests : IDisposable
 
     private (Outcome Outcome, string Error) Put(string key, KeyValueClient? client = null)
     {
-        var result = _cluster.Await((client ?? new KeyValueClient(Users.Keys)).PutAsync(key, "1"));
+        var result = _cluster.Await((client ?? new KeyValueClient(Users.Keys)).TryPutAsync(key, "1"));
         return (result.Outcome, result.Error);
     }
 

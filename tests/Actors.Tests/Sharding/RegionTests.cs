@@ -33,7 +33,8 @@ public sealed class RegionTests
             int Write()
             {
                 if (left-- == 0)
-                    wasSealed = source.SubmitAsync(ShardRequest.In(WithHomes.PlaceOf("1/bob"u8), put)).Result.Outcome is Outcome.Elsewhere;
+                    wasSealed = source.TrySubmitAsync(ShardRequest.In(WithHomes.PlaceOf("1/bob"u8), put)).Result.Outcome
+                        is Outcome.Elsewhere;
                 return 0;
             }
         }
@@ -43,13 +44,13 @@ public sealed class RegionTests
     public async Task A_scan_passes_a_closed_region()
     {
         var orders = new MovingKeyspace(WithHomes);
-        await orders.Keys.PutAsync("2/a", "x");
+        await orders.Keys.TryPutAsync("2/a", "x");
         await orders.Table.ChangeAsync(map => map.Close("1", "orders").Merge(new GroupId("orders.s2")));
         await orders.Mover.RunAsync();
         orders.Keyspace.Refresh();
 
-        Assert.Equal("2/a", (await orders.Keys.ScanAsync("")).Entries.Single().Key.ToText());
-        Assert.Equal(Outcome.Ok, (await orders.Keys.ScanAsync("1/")).Outcome);
+        Assert.Equal("2/a", (await orders.Keys.TryScanAsync("")).Entries.Single().Key.ToText());
+        Assert.Equal(Outcome.Ok, (await orders.Keys.TryScanAsync("1/")).Outcome);
     }
 
     [Fact]
@@ -58,17 +59,17 @@ public sealed class RegionTests
         var orders = new MovingKeyspace(WithHomes with { Parts = 1 });      // both keys have the same shard key
         var first = orders.Groups[new("orders.s1")];
         first.RaiseLevel(1, GroupLevel.Regions - 1);
-        Assert.Equal(Outcome.Ok, (await orders.Keys.PutAsync("/ann", "1")).Outcome);
+        Assert.Equal(Outcome.Ok, (await orders.Keys.TryPutAsync("/ann", "1")).Outcome);
 
         first.RaiseLevel(1, GroupLevel.Regions);
 
-        Assert.StartsWith("a new key must begin with its region", (await orders.Keys.PutAsync("/bob", "1")).Error);
-        Assert.Equal(Outcome.Failed, (await orders.Keys.IncrementAsync("/bob"u8.ToArray())).Outcome);
-        Assert.False((await orders.Keys.GetAsync("/bob")).Found);
-        Assert.Equal(2, (await orders.Keys.IncrementAsync("/ann"u8.ToArray())).Number);
-        Assert.Equal("2", (await orders.Keys.GetAsync("/ann")).Value.ToText());
-        Assert.True((await orders.Keys.DeleteAsync("/ann")).Changed);
-        Assert.Equal(Outcome.Failed, (await orders.Keys.PutAsync("/ann", "1")).Outcome);
+        Assert.StartsWith("a new key must begin with its region", (await orders.Keys.TryPutAsync("/bob", "1")).Error);
+        Assert.Equal(Outcome.Failed, (await orders.Keys.TryIncrementAsync("/bob"u8.ToArray())).Outcome);
+        Assert.False((await orders.Keys.TryGetAsync("/bob")).Found);
+        Assert.Equal(2, (await orders.Keys.TryIncrementAsync("/ann"u8.ToArray())).Number);
+        Assert.Equal("2", (await orders.Keys.TryGetAsync("/ann")).Value.ToText());
+        Assert.True((await orders.Keys.TryDeleteAsync("/ann")).Changed);
+        Assert.Equal(Outcome.Failed, (await orders.Keys.TryPutAsync("/ann", "1")).Outcome);
         Assert.Equal(3, first.Changes.Count);
     }
 
@@ -85,7 +86,7 @@ public sealed class RegionTests
         Assert.Equal(Outcome.Ok, await AddAsync("0/bob", row: 1));
 
         async Task<Outcome> AddAsync(string key, byte row) =>
-            (await orders.Keyspace.Of(System.Text.Encoding.UTF8.GetBytes(key)).SubmitAsync(new[] { row })).Outcome;
+            (await orders.Keyspace.Of(System.Text.Encoding.UTF8.GetBytes(key)).TrySubmitAsync(new[] { row })).Outcome;
     }
 
     [Fact]

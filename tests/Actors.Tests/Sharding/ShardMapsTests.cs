@@ -18,29 +18,29 @@ public sealed class ShardMapsTests : IDisposable
     public async Task All_nodes_use_the_map_of_the_first()
     {
         var first = Start(Settings);
-        Assert.Equal(Outcome.Ok, (await new KeyValueClient(first.Keys).PutAsync("a", "1")).Outcome);
+        Assert.Equal(Outcome.Ok, (await new KeyValueClient(first.Keys).TryPutAsync("a", "1")).Outcome);
         var second = Start(Settings with { Copies = 1, Shards = 0, Nodes = [new NodeId("n1"), new NodeId("n2"), new NodeId("n3")] });
-        Assert.Equal(Outcome.Ok, (await new KeyValueClient(second.Keys).PutAsync("a", "1")).Outcome);
+        Assert.Equal(Outcome.Ok, (await new KeyValueClient(second.Keys).TryPutAsync("a", "1")).Outcome);
         Assert.Equal(first.Shards, second.Shards);
     }
 
     [Fact]
     public async Task A_node_with_other_founding_settings_refuses_requests_and_names_the_setting()
     {
-        await new KeyValueClient(Start(Settings).Keys).GetAsync("a");
+        await new KeyValueClient(Start(Settings).Keys).TryGetAsync("a");
         Assert.Equal(
             "keyspace 'orders': the keyspace was founded with shards = 4, and this node is configured with shards = 5: use the founding value",
-            (await new KeyValueClient(Start(Settings with { Shards = 5 }).Keys).GetAsync("a")).Error);
+            (await new KeyValueClient(Start(Settings with { Shards = 5 }).Keys).TryGetAsync("a")).Error);
         Assert.Equal(
             "keyspace 'orders': the keyspace was founded with shard-key = 0, and this node is configured with shard-key = 1: use the founding value",
-            (await new KeyValueClient(Start(Settings with { ShardKeyParts = 1 }).Keys).GetAsync("a")).Error);
+            (await new KeyValueClient(Start(Settings with { ShardKeyParts = 1 }).Keys).TryGetAsync("a")).Error);
     }
 
     [Fact]
     public async Task A_request_ends_when_the_map_is_not_known_in_time()
     {
         var silent = new Replication.Client.GroupHandle(ShardMaps.Group, _ => { }, _ => { });
-        var reply = await new KeyValueClient(Start(Settings, silent).Keys).GetAsync("a", timeout: TimeSpan.FromMilliseconds(20));
+        var reply = await new KeyValueClient(Start(Settings, silent).Keys).TryGetAsync("a", timeout: TimeSpan.FromMilliseconds(20));
         Assert.Equal((Outcome.Unavailable, "this node has not learned the shards of keyspace 'orders' within 0.02 s: group 'actors.keyspaces' does not answer"), (reply.Outcome, reply.Error));
     }
 

@@ -44,8 +44,8 @@ public sealed class ExceptionLogTests
         commit.Block("offset"u8);
         commit.Block(JsonCodec.Default.Encode("throw"));
 
-        cluster.Await(group.SubmitAsync(ProjectedState.Begin(ProjectStep.Open, fence).Memory));
-        cluster.Await(group.SubmitAsync(commit.Memory));
+        cluster.Await(group.TrySubmitAsync(ProjectedState.Begin(ProjectStep.Open, fence).Memory));
+        cluster.Await(group.TrySubmitAsync(commit.Memory));
 
         Assert.Equal(BuggyMachine.Bug, Assert.Single(errors).Cause.Message);
     }

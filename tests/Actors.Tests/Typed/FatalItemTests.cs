@@ -67,12 +67,12 @@ public sealed class FatalItemTests : DeskStory
         Task<GroupReply> CommitAsync(long number)
         {
             var fence = new SliceFence("totals", 0, number);
-            Cluster.Await(Target("desk").SubmitAsync(ProjectedState.Begin(ProjectStep.Open, fence).Memory));
+            Cluster.Await(Target("desk").TrySubmitAsync(ProjectedState.Begin(ProjectStep.Open, fence).Memory));
             var commit = ProjectedState.Begin(ProjectStep.Commit, fence);
             commit.Text($"offset{number}");
             commit.Text("\"harmless\"");
             commit.Text("\"fatal\"".PadRight(10 + (int)number));
-            return Target("desk").SubmitAsync(commit.Memory);
+            return Target("desk").TrySubmitAsync(commit.Memory);
         }
     }
 

@@ -163,7 +163,7 @@ public sealed class LargeChangeTests : BackupStory
         Start(mode);
         var group = Cluster["n1"].Node.Replication.Group(Group);
         var fence = new SliceFence("totals", 0, 1);
-        Cluster.Await(group.SubmitAsync(ProjectedState.Begin(ProjectStep.Open, fence).Memory));
+        Cluster.Await(group.TrySubmitAsync(ProjectedState.Begin(ProjectStep.Open, fence).Memory));
 
         Assert.Equal(Outcome.Failed, Commit(events: 100));
         Assert.Equal(Outcome.Ok, Commit(events: 50));
@@ -176,7 +176,7 @@ public sealed class LargeChangeTests : BackupStory
             commit.Block("offset"u8);
             for (var i = 0; i < events; i++)
                 commit.Block(JsonCodec.Default.Encode(new Bulk(BulkVerb.Fill, 1, 100_000)));
-            return Cluster.Await(group.SubmitAsync(commit.Memory)).Outcome;
+            return Cluster.Await(group.TrySubmitAsync(commit.Memory)).Outcome;
         }
     }
 

@@ -35,14 +35,14 @@ public sealed class QueryTests
     [Fact]
     public async Task A_query_in_the_log_is_refused_as_by_the_released_programs()
     {
-        var reply = await _group.SubmitAsync(QueryKind.Encode(new Stock.Items(), Stock.Codec));
+        var reply = await _group.TrySubmitAsync(QueryKind.Encode(new Stock.Items(), Stock.Codec));
         Assert.StartsWith(MachineCall.UnknownCommand.Text, reply.Error, StringComparison.Ordinal);
     }
 
     [Fact]
     public Task Any_other_bytes_are_refused_as_a_query() => Gen.Byte.Array[0, 20].SampleAsync(async bytes =>
     {
-        var reply = await new AppliedGroup(new Stock()).QueryAsync((byte[])[(byte)TypedRequest.Query, .. bytes]);
+        var reply = await new AppliedGroup(new Stock()).TryQueryAsync((byte[])[(byte)TypedRequest.Query, .. bytes]);
         Assert.Equal(Outcome.Failed, reply.Outcome);
     });
 

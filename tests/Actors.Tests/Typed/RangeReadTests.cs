@@ -40,7 +40,7 @@ public sealed class RangeReadTests
         var group = new TypedGroup<int[], int>(new AppliedGroup(new Numbers()));
         await group.SubmitAsync([1, 9, 10, 20]);
 
-        Assert.Equal("10 20 9", string.Join(' ', await group.QueryAsync(new InJsonOrder(10))));
+        Assert.Equal("10 20 9", string.Join(' ', await group.QueryAsync(new InJsonOrder(1))));
     }
 
     private sealed record InDictionary(OrderedKey From, int Count) : IQuery<int[]>;
@@ -49,7 +49,7 @@ public sealed class RangeReadTests
 
     private sealed record InList(int From, int Count) : IQuery<int[]>;
 
-    private sealed record InJsonOrder(int From) : IQuery<int[]>;
+    private sealed record InJsonOrder(int After) : IQuery<int[]>;
 
     private sealed class Numbers : StateMachine<int[], int>,
         IAnswers<InDictionary, int[]>, IAnswers<InSet, OrderedKey[]>, IAnswers<InList, int[]>, IAnswers<InJsonOrder, int[]>
@@ -61,7 +61,7 @@ public sealed class RangeReadTests
 
         public int[] Answer(InList query) => [.. List<int>("all").From(query.From).Take(query.Count)];
 
-        public int[] Answer(InJsonOrder query) => [.. Set<int>("json").From(query.From)];
+        public int[] Answer(InJsonOrder query) => [.. Set<int>("json").After(query.After)];
 
         protected override int Apply(int[] command)
         {

@@ -198,7 +198,7 @@ public sealed class RunOnceTests : DeskStory
     {
         var group = new AppliedGroup(new Wrapper(new Desk(Numbered)));
 
-        var fault = Assert.Throws<InvariantViolation>(() => { _ = group.SubmitAsync((byte[])[1, .. "\"x\""u8]); });
+        var fault = Assert.Throws<InvariantViolation>(() => { _ = group.TrySubmitAsync((byte[])[1, .. "\"x\""u8]); });
 
         Assert.Equal("Desk cannot run once inside another state machine: add the class itself", fault.Message);
     }

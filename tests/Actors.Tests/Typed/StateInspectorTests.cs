@@ -109,15 +109,15 @@ public sealed class StateInspectorTests
             var group = new AppliedGroup(new Customer());
             await new TypedGroup<CustomerCommand, long>(group).SubmitAsync(new Buy("tea", 3));
 
-            Assert.Equal(Outcome.Failed, (await group.QueryAsync((byte[])[(byte)TypedRequest.Inspect, .. bytes])).Outcome);
-            Assert.Equal(Outcome.Ok, (await group.QueryAsync(new InspectionQuery(list, bytes, 1) { Name = "orders" }.Encode())).Outcome);
+            Assert.Equal(Outcome.Failed, (await group.TryQueryAsync((byte[])[(byte)TypedRequest.Inspect, .. bytes])).Outcome);
+            Assert.Equal(Outcome.Ok, (await group.TryQueryAsync(new InspectionQuery(list, bytes, 1) { Name = "orders" }.Encode())).Outcome);
         });
 
     [Fact]
     public async Task An_older_node_and_a_machine_that_is_not_typed_each_give_one_line()
     {
         var query = new InspectionQuery(InspectedList.Collections, [], 1).Encode();
-        var inLog = await new AppliedGroup(new Customer()).SubmitAsync(query);      // refused as the released programs refuse the query
+        var inLog = await new AppliedGroup(new Customer()).TrySubmitAsync(query);      // refused as the released programs refuse the query
 
         Assert.EndsWith("cannot be shown: the node that answered has an older program: upgrade all nodes", await RefusalAsync(inLog.Error));
         Assert.Equal("the state of 'shard' cannot be shown: its state machine is not typed", await RefusalAsync(null));

@@ -76,7 +76,7 @@ public sealed class StateMachineTests
         var group = new AppliedGroup(new Words());
         await new TypedGroup<string, string>(group, new TextCodec()).SubmitAsync("plain");
 
-        Assert.Equal("plain text"u8.ToArray(), (await group.SubmitAsync("\u0001text"u8.ToArray())).Payload.ToArray());
+        Assert.Equal("plain text"u8.ToArray(), (await group.TrySubmitAsync("\u0001text"u8.ToArray())).Payload.ToArray());
         Assert.Contains(group.Places, key => key.AsSpan().EndsWith("plain"u8));
     }
 

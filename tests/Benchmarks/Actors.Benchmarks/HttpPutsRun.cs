@@ -66,9 +66,8 @@ internal static class HttpPutsRun
     {
         var puts = new PutList([.. Enumerable.Range(0, count).Select(_ => new PutEntry { Key = Keys[NextKey()], ValueBase64 = Value })]);
         using var answer = await http.PostAsync("puts", new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(puts, PutList.Json)));
-        var body = await answer.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync();
-        if (JsonSerializer.Deserialize<PutOutcomes>(body, PutList.Json)!.Outcomes.FirstOrDefault(put => put.Status != 204) is { } failed)
-            throw new InvalidDataException(failed.Detail);
+        if (!answer.IsSuccessStatusCode)
+            throw new InvalidDataException(await answer.Content.ReadAsStringAsync());
     }
 
     private static void Print(List<Sample> samples, Options options, string meaning)

@@ -15,7 +15,8 @@ namespace Actors.Museum;
 /// Runs a projection into a state machine and one that handles events at least once, on three simulated nodes under faults. An operator
 /// pauses, resumes and rebuilds them. The number of an event says whether it has the tag, and whether it fails.
 /// The writers take snapshots and delete their events. In some runs these expire within moments, and a projection must say if it has
-/// missed any. In some runs an event fails only on one node, and its slice must try another one.
+/// missed any. In half of the runs it stops at each gap until the operator accepts it.
+/// In some runs an event fails only on one node, and its slice must try another one.
 /// In a third of the runs the state machine runs once, with random results. In another third it switches to that.
 /// </summary>
 /// <remarks>It is not in the test kit, because that package does not depend on Akka.Persistence.</remarks>
@@ -24,6 +25,8 @@ internal sealed class ProjectionSwarm
     private const string Once = "Each Event Counts Once";
     private const string StaysDeleted = "A Deleted Event Reaches No New Reader";
     private const string NoFalseAlarm = "Only A Projection That Has Missed Events Says So";
+    private const string NoSilentGap = "A Projection Passes No Gap That Nobody Has Accepted";
+    private const string Accepted = "an operator has accepted a gap";
     private const string Kept = "a deleted event was handled";
     private const string Missed = "a projection has missed events";
     private const string Retried = "an event has failed on one node only";
@@ -42,6 +45,7 @@ internal sealed class ProjectionSwarm
     private readonly Dictionary<string, (long Number, NodeId Node)> _handled = [];
     private readonly HashSet<(string Id, long Number)> _mailed = [];
     private readonly Dictionary<string, long> _deletedTo = [];      // as far as the writers know
+    private readonly HashSet<string> _withAcceptedGap = [];
     private readonly DeletionHistory _deletions = new();
     private readonly Dictionary<NodeId, Func<Task>> _ends = [];
     private readonly Dictionary<NodeId, ClusterNode> _nodes = [];      // the latest run of each
@@ -53,6 +57,7 @@ internal sealed class ProjectionSwarm
     private bool _isCalm;
     private bool _hasLeaked;
     private bool _hasFalseAlarm;
+    private bool _hasSilentGap;
     private bool _isMiscounted;
     private int _written;
 
@@ -68,6 +73,7 @@ internal sealed class ProjectionSwarm
             Retries = random.Next(2),
             RetryAfter = TimeSpan.FromMilliseconds(50),
             OnFailure = random.Chance(1.0 / 3) ? OnFailure.Retry : OnFailure.Skip,
+            AcceptGaps = simulation.RandomFor("gaps").Chance(0.5),
         };
         _expires = random.Chance(1.0 / 3);
         _keepsFor = _expires ? TimeSpan.FromSeconds(random.Next(3)) : TimeSpan.FromHours(1);
@@ -79,7 +85,8 @@ internal sealed class ProjectionSwarm
         simulation.Always(Once, () => !_isMiscounted);
         simulation.Always(StaysDeleted, () => !_hasLeaked);
         simulation.Always(NoFalseAlarm, () => !_hasFalseAlarm);
-        Array.ForEach([Moved, Repeated, Rebuilt, Kept, Missed, Retried], simulation.Sometimes);
+        simulation.Always(NoSilentGap, () => !_hasSilentGap);
+        Array.ForEach([Moved, Repeated, Rebuilt, Kept, Missed, Retried, Accepted], simulation.Sometimes);
     }
 
     public static Swarm Swarm { get; } = new("projections", Run) { HasMembers = false };
@@ -185,13 +192,20 @@ internal sealed class ProjectionSwarm
         foreach (var id in IdsOf(context.Id))
             Repeat(800, () => WriteAsync(journal, id, context.Random, projections));
         Repeat(25_000, () => OperateAsync(admin, context.Random));
+        if (!_settings.AcceptGaps)
+            Repeat(6_000, () => AcceptGapsAsync(admin));
         _ends[context.Id] = () => EndAsync(admin, projections, new(node.Connect(Model)));
 
         // Few faults last long enough for a move. So a node also loses its slices while it still runs them.
         Repeat(10_000, () => new TypedGroup<ControlRequest, ControlReply>(control)
             .SubmitAsync(new ControlRequest.Leave(Names[context.Random.Next(Names.Length)], context.Id.Value)));
 
-        LastNumbers NewModel() => new(this, _rollout.CodeOn(context.Id));
+        LastNumbers NewModel()
+        {
+            var model = new LastNumbers(this, _rollout.CodeOn(context.Id));
+            ((ITypedMachine)model).Call.Projection = Model.Value;
+            return model;
+        }
 
         void Repeat(int mostMs, Func<Task> work) => node.Jobs.Repeat("load", TimeSpan.FromMilliseconds(1), async _ =>
         {
@@ -272,7 +286,19 @@ internal sealed class ProjectionSwarm
             _simulation.Reached(Rebuilt);
     }
 
-    /// <summary>Ends when both projections have all events. Only a paused one gets help, because that would hide a lost wake-up.</summary>
+    private async Task AcceptGapsAsync(ProjectionAdmin admin)
+    {
+        foreach (var status in await admin.ListAsync().ConfigureAwait(false))
+        {
+            if (status.Slices.All(slice => GapStop.AcceptanceOf(slice.Error) is null))
+                continue;
+            _withAcceptedGap.Add(status.Name);
+            await admin.AcceptGapAsync(status.Name).ConfigureAwait(false);
+            _simulation.Reached(Accepted);
+        }
+    }
+
+    /// <summary>Ends when both projections have all events. Only a pause or a gap gets help. More would hide a lost wake-up.</summary>
     private async Task EndAsync(ProjectionAdmin admin, ProjectionParts[] projections, TypedGroup<Seen, long> model)
     {
         var left = projections.SelectMany(projection => Nodes.SelectMany(IdsOf).Select(id => (Projection: projection, Id: id))).ToList();
@@ -288,6 +314,7 @@ internal sealed class ProjectionSwarm
                         await admin.ResumeAsync(name).ConfigureAwait(false);
                 }
 
+                await AcceptGapsAsync(admin).ConfigureAwait(false);
                 if (await IsCompleteAsync(left[0].Projection, left[0].Id, model).ConfigureAwait(false))
                     left.RemoveAt(0);
             }
@@ -309,11 +336,16 @@ internal sealed class ProjectionSwarm
             ? await model.QueryAsync(new NumbersOf(id)).ConfigureAwait(false)
             : [.. _mailed.Where(mail => mail.Id == id).Select(mail => mail.Number)];
         var record = (await RecordOfAsync(projection).ConfigureAwait(false))!;
-        var hasMissed = record.Slices[IdSlice.Of(id, _settings.Slices).Index].HasMissedEvents;
+        var slice = IdSlice.Of(id, _settings.Slices);
+        var hasMissed = record.Slices[slice.Index].HasMissedEvents;
+        var beganAfterDeletion = Nodes.SelectMany(IdsOf).Where(slice.Contains)
+            .Any(each => !_deletions.IsOwed(projection.Name, record.Generation, each, number: 1));
+        var mayHaveGaps = _settings.AcceptGaps || _withAcceptedGap.Contains(projection.Name);
+        _hasSilentGap |= !mayHaveGaps && Between(0, highest + 1).Except(got).Any();
         var lacking = Between(0, highest + 1).Except(got)
             .Where(number => _deletions.IsOwed(projection.Name, record.Generation, id, number));
         _hasLeaked |= isModel && got.Any(number => _deletions.IsForbidden(record.Generation, id, number));
-        _hasFalseAlarm |= hasMissed && !_expires;
+        _hasFalseAlarm |= hasMissed && !_expires && (_settings.AcceptGaps || !beganAfterDeletion);
         _isMiscounted |= lacking.Any(number => !_expires || !_deletions.MayBeDeleted(id, number));
         if (hasMissed)
             _simulation.Reached(Missed);

@@ -79,7 +79,7 @@ def setUpModule():
             control = [e1, e2, e3], domain = cdn.test, memory = 64 MiB, nodes {{ {edges} }}, nodes.e1.weight = 300
             networks {{ eu = ["{SUBNETS['eu']}"], us = ["{SUBNETS['us']}"] }}
             distributions.site {{
-              hosts = [site.cdn.test], origin = "http://{ORIGIN}:9000", second-copy = on, traffic-alarm = 1 MB per day
+              hosts = [site.cdn.test], origin = "http://{ORIGIN}:9000", default-time = 1 d, second-copy = on, traffic-alarm = 1 MB per day
               behaviors = [{{ path = "/api/*", cache = off, methods = all }}]
             }}
           }}

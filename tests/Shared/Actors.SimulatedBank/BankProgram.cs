@@ -42,7 +42,11 @@ internal static class BankProgram
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddAkka("bank", akka => akka
             .WithRemoting("127.0.0.1", 1).WithClustering(new ClusterOptions { SeedNodes = ["akka.tcp://bank@127.0.0.1:1"] }));
-        builder.Services.AddReplication(builder.Configuration, bank => bank.AddEntity<Wallet>("wallets").AddGroup<Deadline>("deadline"));
+        builder.Services.AddReplication(builder.Configuration, bank =>
+        {
+            bank.AddEntity<Wallet>("wallets").AddGroup<Deadline>("deadline");
+            bank.FastFailover = bank.RequireNames = bank.RestrictRemoting = false;
+        });
         return builder.Build();
     }
 

@@ -6,10 +6,10 @@ using Microsoft.AspNetCore.Http;
 namespace Actors.HttpCache.Storage.Disk;
 
 /// <summary>A response on the disk: its URL, status and headers, the places of its full chunks, and the bytes after them.</summary>
-/// <remarks>The number of the layout follows, which legacy records lack and their versions do not read. A checksum ends both.</remarks>
+/// <remarks>The number of the rules that have let it be stored follows, which the oldest records lack. A checksum ends both.</remarks>
 internal static class ResponseRecord
 {
-    private const byte Layout = 2;
+    private const byte Rules = 3;
 
     public static byte[] Write(CacheKey key, StoredResponse response, IReadOnlyList<DiskChunks.Place> places, ReadOnlySpan<byte> tail)
     {
@@ -39,7 +39,7 @@ internal static class ResponseRecord
         writer.Write(tail.Length);
         writer.Write(tail);
         if (!response.IsLegacy)
-            writer.Write(Layout);
+            writer.Write(Rules);
         writer.Write(XxHash3.HashToUInt64(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
         return bytes.ToArray();
     }
@@ -73,7 +73,7 @@ internal static class ResponseRecord
         var body = createBody(places, reader.ReadBytes(reader.ReadInt32()));
         return new StoredResponse(status, headers, body, vary, Freshness.Of(status, headers, arrived, arrived) with { InitialAge = age })
         {
-            IsLegacy = reader.BaseStream.Position == content.Length,
+            IsLegacy = reader.BaseStream.Position == content.Length || reader.ReadByte() < Rules,
         };
     }
 

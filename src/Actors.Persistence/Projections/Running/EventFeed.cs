@@ -4,9 +4,9 @@ namespace Actors.Persistence.Projections;
 
 /// <summary>Reads the events of a slice from all groups of a journal, a little ahead of their commit.</summary>
 /// <param name="reached">For each group, the place after which the events begin.</param>
-/// <param name="onMissed">Called when an event is gone. No later event enters the feed before it has ended.</param>
+/// <param name="gaps">Hears when an event is gone. No later event enters the feed before it has decided.</param>
 internal sealed class EventFeed(
-    ProjectionParts parts, JournalGroups journal, Subscriber subscriber, SlicePlan plan, long[] reached, Func<Task> onMissed)
+    ProjectionParts parts, JournalGroups journal, Subscriber subscriber, SlicePlan plan, long[] reached, GapCheck gaps)
 {
     /// <summary>A feed without news reads again after this time. The news come from one replica, which may be behind or cut off.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
@@ -16,10 +16,13 @@ internal sealed class EventFeed(
     /// <summary>A read that has found the end of a group proves a lag of zero for this long.</summary>
     private static readonly TimeSpan EndLasts = TimeSpan.FromSeconds(5);
 
+    private static readonly DecodeEvent PassOver = (_, _, _) => [];
+
     private readonly Lock _lock = new();
     private readonly Lock _order = new();       // events enter the queue in the order of their offsets
     private readonly Queue<PendingEvent> _events = [];
     private readonly long?[] _endSeenAt = new long?[journal.Count];     // for each group, when the last read began that has found its end
+    private readonly long?[] _firstEnd = new long?[journal.Count];      // the end that its first read has found, once the feed is there
     private TaskCompletionSource? _changed;
     private Exception? _failure;
     private long _bytes;
@@ -58,6 +61,17 @@ internal sealed class EventFeed(
             return _events.Count == 0 && _failure is null;
     }
 
+    /// <summary>True when all events are removed that the journal had at the feed's start. False when there is other work first.</summary>
+    public async Task<bool> HasCaughtUpAsync(CancellationToken stop)
+    {
+        await UntilAsync(() => _events.Count > 0 || _failure is not null || !_firstEnd.Contains(null), stop).ConfigureAwait(false);
+        lock (_lock)
+            return _failure is null && !_firstEnd.Contains(null) && _events.All(pending => pending.Place > _firstEnd[pending.Group]);
+    }
+
+    /// <summary>Lets <see cref="PeekAsync"/> throw.</summary>
+    public void Fail(Exception failure) => Change(() => _failure ??= failure);
+
     /// <summary>Waits for events, and returns the first ones. They stay in the feed.</summary>
     public async Task<PendingEvent[]> PeekAsync(int limit, CancellationToken stop)
     {
@@ -80,6 +94,7 @@ internal sealed class EventFeed(
             var listener = parts.NewsOf(client.Group).Listen(Topics.OfTag(tag), stop);
             var pace = new FeedPace(parts, client);
             _ = pace.ListenAsync(stop);
+            long? firstEnd = null;
             for (var after = reached[group]; ;)
             {
                 await RoomAsync(stop).ConfigureAwait(false);
@@ -89,10 +104,13 @@ internal sealed class EventFeed(
                 var page = await client.ReadSliceAsync(subscriber, tag, after, long.MaxValue).ConfigureAwait(false);
                 await journal.ReaderAsync(group).ConfigureAwait(false);     // the first write may have fixed another number of groups
                 if (page.MissesEvents)
-                    await MissedAsync(stop).ConfigureAwait(false);
+                    await gaps.OnEventsGoneAsync(group, after, stop).ConfigureAwait(false);
                 await AddAsync(group, client, page.Events, stop).ConfigureAwait(false);
                 pace.Count(page.Events.Count);
                 after = page.Seen;
+                firstEnd = Math.Min(firstEnd ?? long.MaxValue, page.Last);      // an accepted loss takes places back
+                if (after >= firstEnd && _firstEnd[group] is null)
+                    Change(() => _firstEnd[group] = firstEnd);
                 if (after < page.Last)
                     continue;
                 Change(() => _endSeenAt[group] = askedAt);
@@ -104,42 +122,36 @@ internal sealed class EventFeed(
         }
         catch (Exception e)
         {
-            Change(() => _failure ??= e);
+            Fail(e);
         }
     }
 
     private bool IsRecent(long? timestamp) => timestamp is { } at && parts.Time.GetElapsedTime(at) <= EndLasts;
 
-    // A feed that was stopped may be behind its successor, and misses only what that one has committed.
-    private Task MissedAsync(CancellationToken stop)
-    {
-        stop.ThrowIfCancellationRequested();
-        return onMissed();
-    }
-
     private async ValueTask AddAsync(int group, JournalClient client, IReadOnlyList<StoredEvent> page, CancellationToken stop)
     {
+        var foreign = await parts.FindForeignAsync(journal, page.Select(stored => stored.Id)).ConfigureAwait(false);
         var found = new List<(StoredEvent, ReadOnlyMemory<byte>)>(page.Count);
         foreach (var stored in page)
         {
             // A page only refers to its large events. Together they may not fit into memory.
             if (stored.Event.Content.Parts > 0)
             {
-                Add(group, found);
+                Add(group, found, foreign);
                 found.Clear();
                 await RoomAsync(stop).ConfigureAwait(false);
             }
 
             if (await client.FindBytesAsync(stored.Event.Content).ConfigureAwait(false) is { } content)
                 found.Add((stored, content));
-            else
-                await MissedAsync(stop).ConfigureAwait(false);
+            else if (!foreign.Contains(stored.Id))
+                await gaps.OnPartsGoneAsync(group, stored, stop).ConfigureAwait(false);
         }
 
-        Add(group, found);
+        Add(group, found, foreign);
     }
 
-    private void Add(int group, List<(StoredEvent Stored, ReadOnlyMemory<byte> Content)> found)
+    private void Add(int group, List<(StoredEvent Stored, ReadOnlyMemory<byte> Content)> found, IReadOnlySet<string> foreign)
     {
         lock (_order)
         {
@@ -147,7 +159,7 @@ internal sealed class EventFeed(
             {
                 reached[group] = one.Stored.Place;
                 Offset offset = reached is [var only] ? new Sequence(only) : new GroupOffsets(reached);
-                return new PendingEvent(one.Stored, one.Content, offset, parts.Decode)
+                return new PendingEvent(one.Stored, one.Content, offset, foreign.Contains(one.Stored.Id) ? PassOver : parts.Decode)
                 {
                     Group = group,
                     IsReplay = plan.Replays(one.Stored, group),

@@ -22,6 +22,8 @@ internal sealed class PendingEvent(StoredEvent stored, ReadOnlyMemory<byte> cont
 
     public EventId Id => new(stored.Id, stored.Number);
 
+    public long Place => stored.Place;
+
     /// <summary>The index of its group in the journal.</summary>
     public int Group { get; init; }
 

@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using Actors.Hosting.Projections;
 using Actors.Replication;
 using Actors.Typed;
@@ -8,9 +9,14 @@ namespace Actors.Persistence.Projections;
 
 internal delegate IReadOnlyList<EventEnvelope> DecodeEvent(StoredEvent stored, ReadOnlyMemory<byte> content, Offset offset);
 
+/// <summary>Finds those among some persistence ids whose events the projection never gets.</summary>
+internal delegate ValueTask<IReadOnlySet<string>> FindForeignIds(JournalGroups journal, IEnumerable<string> persistenceIds);
+
 /// <summary>All that a projection uses of its node. A simulation gives it its own clock, and runs it on one thread.</summary>
 internal sealed record ProjectionParts
 {
+    public static readonly FindForeignIds ReadsAll = (_, _) => new(FrozenSet<string>.Empty);
+
     public required string Name { get; init; }
 
     public required string Node { get; init; }
@@ -32,6 +38,8 @@ internal sealed record ProjectionParts
     public required Func<IReplicatedGroup, JournalNews> NewsOf { get; init; }
 
     public required DecodeEvent Decode { get; init; }
+
+    public FindForeignIds FindForeignAsync { get; init; } = ReadsAll;
 
     /// <summary>Says why an unreadable event must not be skipped now, or gives null.</summary>
     public Func<PendingEvent, string?> SkipObstacle { get; init; } = _ => null;

@@ -10,14 +10,24 @@ namespace Actors.Persistence.Projections;
 /// <remarks>It reads the offset in the target, so it works on each node. The journal says if an event follows that offset.</remarks>
 internal static class ProjectionWait
 {
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
+
     private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(100));
 
+    /// <inheritdoc cref="RunAsync(ProjectionParts, Task{JournalGroups}, string, TimeSpan, CancellationToken)" path="/exception"/>
+    public static Task RunAsync(ProjectionParts parts, string id, TimeSpan timeout, CancellationToken cancellation) =>
+        RunAsync(parts, storedIn: parts.Journal, id, timeout, cancellation);
+
+    /// <param name="storedIn">The journal of the id.</param>
     /// <exception cref="OperationFailedException">The time is up.</exception>
-    public static async Task RunAsync(ProjectionParts parts, string id, TimeSpan timeout, CancellationToken cancellation)
+    /// <exception cref="InvalidOperationException">The projection does not read this persistence id.</exception>
+    public static async Task RunAsync(
+        ProjectionParts parts, Task<JournalGroups> storedIn, string id, TimeSpan timeout, CancellationToken cancellation)
     {
         try
         {
-            await UntilCommittedAsync(parts, id, timeout, cancellation).WaitAsync(timeout, parts.Time, cancellation).ConfigureAwait(false);
+            var waiting = UntilCommittedAsync(parts, id, storedIn, timeout, cancellation);
+            await waiting.WaitAsync(timeout, parts.Time, cancellation).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -27,12 +37,43 @@ internal static class ProjectionWait
         }
     }
 
-    private static async Task UntilCommittedAsync(ProjectionParts parts, string id, TimeSpan timeout, CancellationToken stop)
+    private static InvalidOperationException NotRead(ProjectionParts parts, string why) =>
+        new($"projection '{parts.Name}' does not read this entity, {why}: wait at one that it reads");
+
+    /// <summary>False when that cannot be known: the id has no events yet, or has deleted some.</summary>
+    private static async Task<bool> LacksTagAsync(JournalClient client, string id, string tag, Action requireTime)
+    {
+        // The newest events come first, because the caller's own write usually has the tag.
+        var highest = await client.HighestAsync(id).ConfigureAwait(false);
+        for (var (to, width) = (highest, 1L); to > 0; to -= width, width *= 2)
+        {
+            for (var next = Math.Max(1, to - width + 1); next <= to;)
+            {
+                requireTime();
+                var (events, after) = await client.ReadAsync(id, next, to, withSkipped: true).ConfigureAwait(false);
+                var hasAll = events.Count > 0 && events.Count == after - next;
+                if (!hasAll || events.Any(stored => stored.Event.Tags.Contains(tag)))
+                    return false;
+                next = after;
+            }
+        }
+
+        return highest > 0;
+    }
+
+    private static async Task UntilCommittedAsync(
+        ProjectionParts parts, string id, Task<JournalGroups> storedIn, TimeSpan timeout, CancellationToken stop)
     {
         var start = parts.Time.GetTimestamp();
         var journal = await parts.Journal.WaitAsync(stop).ConfigureAwait(false);
+        if ((await storedIn.WaitAsync(stop).ConfigureAwait(false)).Names[0] != journal.Names[0])
+            throw NotRead(parts, "which is in another journal");
+        if ((await parts.FindForeignAsync(journal, [id]).ConfigureAwait(false)).Contains(id))
+            throw NotRead(parts, "which is of another class");
         var (group, client) = (journal.IndexOf(id), await journal.ReaderAsync(id).ConfigureAwait(false));
         var (slice, tag) = (IdSlice.Of(id, parts.Settings.Slices), parts.Source.TagName);
+        if (tag.Length > 0 && await LacksTagAsync(client, id, tag, RequireTime).ConfigureAwait(false))
+            throw NotRead(parts, $"because none of its events has the tag '{tag}'");
         var last = (await client.ReadAllAsync(tag, 0, 0).ConfigureAwait(false)).Last;
         var awaited = 0L;       // the place of an event that the slice was seen to lack
         for (var pause = Backoff.First; ; pause = Backoff.Next(pause))

@@ -35,6 +35,12 @@ internal sealed class SlicePlan(ProjectionParts parts, ProjectionRecord? record,
         return offset.Length == 0 ? new long[journal.Count] : PlacesOf(offset);
     }
 
+    /// <summary>True when an earlier turn of this generation has read the journal. Only such a turn reports a lag.</summary>
+    public bool HasRead(int slice) => record?.Slices.ElementAtOrDefault(slice)?.Report is { Lag.Ticks: >= 0 };
+
+    /// <summary>The place up to which an operator has accepted gaps in a group; null if none was accepted.</summary>
+    public long? AcceptedIn(int group) => GapStop.AcceptedIn(history).Max(offset => (long?)PlacesOf(offset).ElementAtOrDefault(group));
+
     public bool Skips(PendingEvent pending) => _skips.Count > 0 && _skips.Contains(pending.Id);
 
     /// <summary>True when the rebuild leaves out the messages and effects of this event.</summary>

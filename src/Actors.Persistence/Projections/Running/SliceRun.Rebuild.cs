@@ -23,7 +23,7 @@ internal sealed partial class SliceRun
         var reached = new List<ProjectedRange>();
         for (var slice = 0; slice < shape.Slices; slice++)
         {
-            var offset = slice == turn.Slice ? ownOffset : await parts.Target.OpenAsync(NewFence(slice), Stopping).ConfigureAwait(false);
+            var offset = slice == turn.Slice ? ownOffset : await OpenOtherAsync(slice).ConfigureAwait(false);
             if (offset.Length > 0)
                 reached.Add(new ProjectedRange(shape, slice, SlicePlan.PlacesOf(offset)));
         }
@@ -38,5 +38,11 @@ internal sealed partial class SliceRun
         }
 
         return fitting;
+    }
+
+    private async Task<string> OpenOtherAsync(int slice)
+    {
+        var fence = await _catchUp.MarkAsync(NewFence(slice)).ConfigureAwait(false);
+        return await parts.Target.OpenAsync(fence, Stopping).ConfigureAwait(false);
     }
 }

@@ -25,6 +25,7 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
     private static readonly Backoff SetbackBackoff = new(TimeSpan.FromMilliseconds(50), ProjectionControl.Silence);
 
     private readonly SliceSubscription _subscription = new(parts, turn, jobs);
+    private readonly SliceCatchUp _catchUp = new(parts, turn);
     private volatile bool _isRetry = turn.IsRetry;
     private volatile bool _hasMissed;
     private volatile EventFeed? _feed;
@@ -32,6 +33,7 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
     private volatile string _error = "";
     private SliceFence _fence;
     private int _setbacks;
+    private bool _isBeginningChecked;
 
     public Turn Turn => turn;
 
@@ -94,6 +96,7 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
             return;
         }
 
+        _isBeginningChecked |= offset.Length > 0 || turn.Generation == 0 || plan.HasRead(turn.Slice);
         _offset = offset;
         var journal = await parts.Journal.WaitAsync(Stopping).ConfigureAwait(false);
         await _subscription.BeginAsync(journal).ConfigureAwait(false);
@@ -109,12 +112,23 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
         var reading = jobs.Part();
         try
         {
-            var feed = new EventFeed(parts, journal, _subscription.Subscriber, plan, places, OnMissedAsync);
+            var gaps = new GapCheck(parts, journal, _subscription.Subscriber, plan, OnMissedAsync);
+            if (!_isBeginningChecked)
+                await gaps.RequireCompleteAsync(places, Stopping).ConfigureAwait(false);
+            _isBeginningChecked = true;
+            var feed = new EventFeed(parts, journal, _subscription.Subscriber, plan, places, gaps);
             (_feed, _error) = (feed, "");
             feed.Start(reading.Stopping);
+            if (turn.Task is ProjectionState.Running)
+                _catchUp.Watch(reading, reopen: feed.Fail);
 
             // A slice that must wait reads only its next event, to know its lag.
             await (turn.Task is ProjectionState.Running ? ProjectAsync(feed, plan) : feed.PeekAsync(1, Stopping)).ConfigureAwait(false);
+        }
+        catch (GapException gap)
+        {
+            if (turn.Task is ProjectionState.Running)
+                await GiveUpAsync(gap.Message, null).ConfigureAwait(false);
         }
         finally
         {
@@ -124,10 +138,13 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
 
     private SliceFence NewFence(int slice) => new(parts.Name, slice, parts.Random.NextInt64(long.MaxValue / 2));
 
-    private async Task<string> OpenAsync()
+    private async Task<string> OpenAsync() =>
+        await OpenAsync(await _catchUp.MarkAsync(NewFence(turn.Slice)).ConfigureAwait(false)).ConfigureAwait(false);
+
+    private async Task<string> OpenAsync(SliceFence fence)
     {
         await NoteAsync(SliceNews.None).ConfigureAwait(false);      // a node that is cut off must not disturb its successor
-        _fence = NewFence(turn.Slice);
+        _fence = fence;
         var offset = await parts.Target.OpenAsync(_fence, Stopping).ConfigureAwait(false);
         await NoteAsync(SliceNews.Opened).ConfigureAwait(false);
         return offset;
@@ -140,6 +157,8 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
             await OnProgressAsync().ConfigureAwait(false);
         for (var (limit, failures) = (parts.Settings.BatchSize, _isRetry ? parts.Settings.Retries : 0); ;)
         {
+            if (_catchUp.IsUnderWay && await feed.HasCaughtUpAsync(Stopping).ConfigureAwait(false))
+                await EndCatchUpAsync().ConfigureAwait(false);
             var events = await NextBatchAsync(feed, plan, limit).ConfigureAwait(false);
             try
             {
@@ -168,6 +187,13 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
                     return;
             }
         }
+    }
+
+    private async Task EndCatchUpAsync()
+    {
+        if (await OpenAsync(_catchUp.MarkCaughtUp(NewFence(turn.Slice))).ConfigureAwait(false) != _offset)
+            throw new OperationFailedException(Outcome.Unavailable, ProjectedState.Fenced.Text);
+        _catchUp.End();
     }
 
     /// <summary>An event that an operator has skipped begins its batch, so that it is counted once.</summary>

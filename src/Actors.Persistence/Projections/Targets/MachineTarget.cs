@@ -34,6 +34,9 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
 
     public Task<string> ReadOffsetAsync(string projection, int slice, CancellationToken stop) => offsets.ReadAsync(projection, slice);
 
+    /// <inheritdoc cref="OffsetsInGroup.HasCaughtUpAsync"/>
+    public Task<bool?> HasCaughtUpAsync(string projection, int slice) => offsets.HasCaughtUpAsync(projection, slice);
+
     public async Task<int> CommitAsync(SliceFence fence, IReadOnlyList<PendingEvent> events, CancellationToken stop)
     {
         var parts = Encode(events);

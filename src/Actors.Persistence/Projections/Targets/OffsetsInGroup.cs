@@ -24,7 +24,15 @@ internal sealed class OffsetsInGroup(IReplicatedGroup group)
     public async Task<string> ReadAsync(string projection, int slice)
     {
         var query = ProjectedState.Begin(ProjectStep.Read, new SliceFence(projection, slice, 0));
-        return Encoding.UTF8.GetString(PayloadOf(await group.QueryAsync(query.Memory).ConfigureAwait(false)).Span);
+        return Encoding.UTF8.GetString(PayloadOf(await group.TryQueryAsync(query.Memory).ConfigureAwait(false)).Span);
+    }
+
+    /// <summary>Reads the <see cref="CatchUpMark"/> of a slice. Null from a replica of an earlier release.</summary>
+    public async Task<bool?> HasCaughtUpAsync(string projection, int slice)
+    {
+        var query = ProjectedState.Begin(ProjectStep.HasCaughtUp, new SliceFence(projection, slice, 0));
+        var reply = await group.TryQueryAsync(query.Memory).ConfigureAwait(false);
+        return reply.Outcome is Outcome.Failed ? null : BitConverter.ToBoolean(PayloadOf(reply).Span);
     }
 
     public Task CommitAsync(SliceFence fence, string offset, ReadOnlySpan<byte> commands, ProjectStep step = ProjectStep.Commit)
@@ -46,7 +54,7 @@ internal sealed class OffsetsInGroup(IReplicatedGroup group)
             request.Block(part.Commands.Span);
         }
 
-        var reply = await group.SubmitAsync(request.Memory).ConfigureAwait(false);
+        var reply = await group.TrySubmitAsync(request.Memory).ConfigureAwait(false);
         var isBelowLevel = reply.Outcome is Outcome.Failed && ProjectedState.UnknownStep.Matches(reply.Error);
         return isBelowLevel ? null : new ByteReader(PayloadOf(reply)).Int32();
     }
@@ -67,7 +75,7 @@ internal sealed class OffsetsInGroup(IReplicatedGroup group)
     }
 
     private async Task<ReadOnlyMemory<byte>> SubmitAsync(ByteWriter request) =>
-        PayloadOf(await group.SubmitAsync(request.Memory).ConfigureAwait(false));
+        PayloadOf(await group.TrySubmitAsync(request.Memory).ConfigureAwait(false));
 
     private ReadOnlyMemory<byte> PayloadOf(GroupReply reply)
     {

@@ -72,5 +72,5 @@ internal sealed class FrozenReplicas(
         Task.WhenAll(nodes.Select(node => AskAsync(node, FrozenStates.Request(request, id).Memory)));
 
     private Task<GroupReply> AskAsync(NodeId node, ReadOnlyMemory<byte> request) =>
-        clients.FrozenAt(node).QueryAsync(request, ReadMode.Stale, PageTimeout);
+        clients.FrozenAt(node).TryQueryAsync(request, ReadMode.Stale, PageTimeout);
 }

@@ -71,7 +71,7 @@ internal sealed class CutReader(ILocalGroups self, BackupClients clients, Cut cu
     /// <summary>Tells all nodes that answer.</summary>
     public Task TellAsync(FrozenRequest request) => Task.WhenAll(
         self.Nodes.Select(
-            node => clients.FrozenAt(node).QueryAsync(FrozenStates.Request(request, cut.Id).Memory, ReadMode.Stale, PageLimit)));
+            node => clients.FrozenAt(node).TryQueryAsync(FrozenStates.Request(request, cut.Id).Memory, ReadMode.Stale, PageLimit)));
 
     private IEnumerable<NodeId> HoldersOf(GroupId group) => (cut.Layout.Root.Group(group)?.Nodes ?? []).OrderBy(node => node != self.Id);
 
@@ -81,7 +81,7 @@ internal sealed class CutReader(ILocalGroups self, BackupClients clients, Cut cu
     {
         for (var (start, tries) = (self.Time.GetTimestamp(), 1); ; tries++)
         {
-            var asking = clients.FrozenAt(nodes.Peek()).QueryAsync(request, ReadMode.Stale, PageLimit);
+            var asking = clients.FrozenAt(nodes.Peek()).TryQueryAsync(request, ReadMode.Stale, PageLimit);
             var reply = await asking.WaitAsync(stop).ConfigureAwait(false);
             if (reply.Outcome is Outcome.Ok)
                 return reply.Payload;

@@ -44,6 +44,8 @@ internal sealed class RestoreRun(
         if (record.Backup == _manifest.Id && record.Fingerprint != options.Fingerprint)
             throw Refused($"an interrupted restore of backup {record.Backup} has skipped or mapped other parts: give the same again");
         await SelectAsync(options).ConfigureAwait(false);
+        if (options.Backup is null && record.Backup != _manifest.Id)
+            RequireComplete(options.Selection);
         await NoteOriginAsync(options, key).ConfigureAwait(false);
         var contracts = new RestoredContracts(metadata.Table, parts.WhyMisread);
         var saved = await contracts.CheckAsync(_manifest, _targets, isFirst: key == RestoreRecord.First)
@@ -115,6 +117,16 @@ internal sealed class RestoreRun(
         bool Exists(string name) => !_retired.ContainsKey(name)
             && (RestoreTarget.IsInCluster(self, Root, name, isKeyspace: false)
                 || RestoreTarget.IsInCluster(self, Root, name, isKeyspace: true));
+    }
+
+    private void RequireComplete(BackupSelection selection)
+    {
+        var isOfOneName = selection.Scope is BackupScope.Group or BackupScope.Keyspace;
+        var lacking = _manifest.LeftOut.Where(name => !isOfOneName || ShardNames.IsKeptFor(selection.Name, name)).ToList();
+        if (lacking.Count == 0)
+            return;
+        throw Refused($"the latest backup, {_manifest.Id}, lacks {string.Join(", ", lacking)}: "
+            + "name it or an earlier one with --backup or actors.restore-backup; see 'actors backups list'");
     }
 
     private async Task NoteOriginAsync(RestoreOptions options, string key)

@@ -52,7 +52,7 @@ internal sealed class ReleasedCatalog(IGroupHost self, ClusterMetadata metadata,
     public async Task<bool> AddAsync(Definition group)
     {
         var value = JsonSerializer.SerializeToUtf8Bytes(group.Settings);
-        var written = await new KeyValueClient(self.Replication.Find(Group)).PutAsync(group.Name, value, Precondition.IfMissing)
+        var written = await new KeyValueClient(self.Replication.Find(Group)).TryPutAsync(group.Name, value, Precondition.IfMissing)
             .ConfigureAwait(false);
         return written.Outcome is Outcome.Ok ? written.Changed : throw new OperationFailedException(written.Outcome, written.Error);
     }

@@ -137,11 +137,13 @@ internal sealed class LateKeyspace : IKeyspace
 
         public byte[] ShardKeyOf(ReadOnlySpan<byte> key) => late._opened is { } opened ? new KeyspaceKeys(opened).ShardKeyOf(key) : [];
 
-        public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
-            SendAsync(timeout, (group, left) => group.SubmitAsync(command, token, left));
+        public Task<GroupReply> TrySubmitAsync(
+            ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+            SendAsync(timeout, (group, left) => group.TrySubmitAsync(command, token, left));
 
-        public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
-            SendAsync(timeout, (group, left) => group.QueryAsync(query, mode, left));
+        public Task<GroupReply> TryQueryAsync(
+            ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
+            SendAsync(timeout, (group, left) => group.TryQueryAsync(query, mode, left));
 
         public IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) =>
             late.WatchAsync(find, (group, stop) => group.WatchAsync(prefix, after, stop), cancellation);

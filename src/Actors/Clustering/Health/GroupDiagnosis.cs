@@ -68,7 +68,7 @@ internal sealed class GroupDiagnosis
 
     // After an accepted loss, a group that decides itself serves with fewer members than min-in-view.
     private int Needed => IsDirected
-        ? _settings.MinInViewOn(_record?.First?.FirstView().Members.Count ?? 1)
+        ? _settings.MinInViewAfterGrowth(_settings.MinInViewOn(_record?.First?.FirstView().Members.Count ?? 1), _newest?.Nodes.Count ?? 0)
         : Math.Max(Quorum.Majority(Members.Count), _settings.Commit is CommitRule.All ? Math.Min(_settings.MinInView, Members.Count) : 1);
 
     private string Command => $"actors accept-loss --group {Name}";

@@ -26,13 +26,13 @@ internal sealed class SeparateClient
     public Task<GroupReply> ReadAsync(byte[] query, TimeSpan timeout)
     {
         Follow();
-        return _handle.QueryAsync(query, ReadMode.Barrier, timeout);
+        return _handle.TryQueryAsync(query, ReadMode.Barrier, timeout);
     }
 
     public Task<GroupReply> SubmitAsync(byte[] command, TimeSpan timeout)
     {
         Follow();
-        return _handle.SubmitAsync(command, timeout: timeout);
+        return _handle.TrySubmitAsync(command, timeout: timeout);
     }
 
     /// <summary>Call it now and then while a request waits. The client's own timer needs the thread pool, which may be blocked.</summary>

@@ -26,7 +26,7 @@ internal sealed class RootTable(IReplicatedGroup group, Func<RootCopy> known, Fu
             throw new OperationFailedException(Outcome.Unavailable, reason);
         while (true)
         {
-            var reply = await group.QueryAsync(RootMachine.After(known().Cursor)).ConfigureAwait(false);
+            var reply = await group.TryQueryAsync(RootMachine.After(known().Cursor)).ConfigureAwait(false);
             var page = RootFields.Decode(PayloadOf(reply), RootPage.Read);
             if (page.Cursor < page.After)
                 throw new OperationFailedException(Outcome.Unavailable, "the root was given up by an accepted loss, and does not know yet");
@@ -51,7 +51,7 @@ internal sealed class RootTable(IReplicatedGroup group, Func<RootCopy> known, Fu
 
     /// <summary>Writes the rows, unless the root has changed since <paramref name="copy"/> was read.</summary>
     public async Task<bool> TryWriteAsync(RootCopy copy, IReadOnlyList<RootRow> rows) =>
-        PayloadOf(await group.SubmitAsync(RootMachine.Write(copy.Cursor, rows)).ConfigureAwait(false)).Span is [1];
+        PayloadOf(await group.TrySubmitAsync(RootMachine.Write(copy.Cursor, rows)).ConfigureAwait(false)).Span is [1];
 
     private static ReadOnlyMemory<byte> PayloadOf(GroupReply reply) => reply.Outcome is Outcome.Ok
         ? reply.Payload

@@ -108,6 +108,9 @@ internal sealed class NotNowException(string message, Exception? cause = null) :
     /// <inheritdoc cref="Applied.AwaitsUpgrade"/>
     public bool AwaitsUpgrade { get; init; }
 
+    /// <inheritdoc cref="Applied.AwaitsCatchUp"/>
+    public bool AwaitsCatchUp { get; init; }
+
     /// <summary>Given for <see cref="StepResult.Stale"/>.</summary>
     public long? ChannelFloor { get; init; }
 }

@@ -84,6 +84,9 @@ internal sealed class Call(RequestKind kind, ReadOnlyMemory<byte> token, ReadOnl
     /// <inheritdoc cref="Submit.AwaitsQuorum"/>
     public bool AwaitsQuorum { get; init; }
 
+    /// <summary>For a read that is repeated: why the group has not answered it yet. See <see cref="Applied.AwaitsCatchUp"/>.</summary>
+    public string? WhyRepeated { get; init; }
+
     public LogPosition Session { get; set; }
 
     public long Sequence { get; set; }

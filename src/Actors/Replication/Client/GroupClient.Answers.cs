@@ -127,6 +127,8 @@ internal sealed partial class GroupClient
             OnRefusal(call, result, number == 0 ? call.Number : number);
         else if (result.AwaitsUpgrade)
             Postpone(call, result);
+        else if (result.AwaitsCatchUp && !call.IsOrdered)
+            PostponeRead(call, result.Error);
         else
             Finish(call, new GroupReply(result.Outcome, result.RetryAfter > TimeSpan.Zero ? default : result.Payload, result.Index, TimeSpan.FromMilliseconds(reply.AgeMs), result.Error) { RetryAfter = result.RetryAfter });
     }
@@ -236,12 +238,12 @@ internal sealed partial class GroupClient
         if (expired.Exists(HasFoundSilence))
             LookElsewhere();        // when every call expires before it is sent again, this is the only way to leave a dead node
         foreach (var call in expired)
-            Finish(call, Undecided(call, WhyLate(call)));
+            Finish(call, Undecided(call, call.WhyRepeated ?? WhyLate(call)));
         LeaveClosedTarget();
         if (WhyWaits.Length == 0)
             Resend();
         var hasCommands = _commands.Count + _queue.Count + _postponed.Count > 0;
-        if (!hasCommands && _reads.Count == 0 && _statusCalls.Count == 0 && _downloads.IsEmpty)
+        if (!hasCommands && _reads.Count + _postponedReads.Count == 0 && _statusCalls.Count == 0 && _downloads.IsEmpty)
         {
             DropRegistration();
             _openWrites.Clear();

@@ -172,7 +172,8 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
     protected override void PostStop()
     {
-        foreach (var call in _queue.Concat(_postponed).Concat(_commands.All).Concat(_reads.Values).Concat(_downloads.Calls))
+        var reads = _reads.Values.Concat(_postponedReads);
+        foreach (var call in _queue.Concat(_postponed).Concat(_commands.All).Concat(reads).Concat(_downloads.Calls))
             call.Complete(Undecided(call, "the client was stopped"));
         foreach (var (number, call) in _statusCalls.ToList())
             CompleteStatus(number, call);
@@ -225,9 +226,10 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             return;
         }
 
-        if (_reads.Count >= _settings.MaxQueued)
+        var waiting = _reads.Count + _postponedReads.Count;
+        if (waiting >= _settings.MaxQueued)
         {
-            m.Complete(Nothing(Outcome.Overloaded, $"{_reads.Count} reads are waiting in this client already"));
+            m.Complete(Nothing(Outcome.Overloaded, $"{waiting} reads are waiting in this client already"));
             return;
         }
 
@@ -246,10 +248,16 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
         BeginRead(kind, m.Content, Deadline(m.Timeout), Charge(_queryBudget, m.Content, m.Complete));
     }
 
-    private void BeginRead(RequestKind kind, ReadOnlyMemory<byte> query, TimeSpan deadline, Action<GroupReply> complete)
+    private void BeginRead(
+        RequestKind kind, ReadOnlyMemory<byte> query, TimeSpan deadline, Action<GroupReply> complete, string? whyRepeated = null)
     {
         var near = kind is RequestKind.StaleRead ? ChooseNear() : default;
-        var call = new Call(kind, Request.TokenOfRead(deadline - Now), query, deadline, complete) { Sequence = _nextRead++, Near = near };
+        var call = new Call(kind, Request.TokenOfRead(deadline - Now), query, deadline, complete)
+        {
+            Sequence = _nextRead++,
+            Near = near,
+            WhyRepeated = whyRepeated,
+        };
         _reads.Add(call.Sequence, call);
         _newReads.Add(call);
         PumpSoon();

@@ -13,11 +13,17 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
 {
     public const string SystemHasEnded = "the actor system has ended";
 
+    private const string InterruptedWatch =
+        "the watch was interrupted before its first change, and may have missed some: watch after a revision, so that it can resume";
+
     /// <summary>A client that stops answers all calls that it has taken. So the others were never sent.</summary>
     private static readonly GroupReply NotSent = new(Outcome.Unavailable, default, 0, default, SystemHasEnded);
 
     /// <summary>How long the replica on this node may take to report its revision. A replica that is just stopping never does.</summary>
     private static readonly TimeSpan ReplicaPatience = TimeSpan.FromSeconds(1);
+
+    /// <summary>A replica that is just stopping ends each new watch at once.</summary>
+    private static readonly TimeSpan ResumePause = TimeSpan.FromMilliseconds(100);
 
     public GroupId Id => id;
 
@@ -49,7 +55,7 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     }
 
     // The log and the messages to other replicas keep the bytes after the call has ended.
-    public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+    public Task<GroupReply> TrySubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
         SubmitOwnedAsync(command.ToArray(), token, timeout);
 
     /// <inheritdoc cref="ReplicationExtensions.SubmitOwnedAsync"/>
@@ -58,6 +64,7 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     {
         var done = NewRequest();
         var span = UntracedWork.IsRunning ? null : Tracing.StartClient(id);
+        var caused = CausedWrites.NoteCall();
         client(new Submit(command, token.ToArray(), timeout, Complete) { Trace = span?.Context ?? default, AwaitsQuorum = awaitsQuorum });
         return done.Task;
 
@@ -65,11 +72,13 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
         {
             if (span is not null)
                 Tracing.End(span.SetTag("actors.outcome", reply.Outcome.ToString()));
+            if (reply.Outcome.IsNotApplied())
+                caused?.NoteHarmless();
             done.Complete(reply);
         }
     }
 
-    public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
+    public Task<GroupReply> TryQueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
     {
         var done = NewRequest();
         client(new Query(query.ToArray(), mode, timeout, done.Complete));
@@ -81,7 +90,30 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     public IAsyncEnumerable<GroupEvent> WatchWithPositionsAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation)
         => WatchAsync(prefix, after, withPositions: true, cancellation);
 
-    private async IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, bool withPositions, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<GroupEvent> WatchAsync(
+        ReadOnlyMemory<byte> prefix, long? after, bool withPositions, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        // The changes of an unfinished command that the caller has got. A resumed watch begins with that whole command.
+        var passed = 0;
+        while (true)
+        {
+            await foreach (var change in WatchReplicaAsync(prefix, after, withPositions, cancellation).Skip(passed).ConfigureAwait(false))
+            {
+                passed = change.More ? passed + 1 : 0;
+                after = change.More ? change.Index - 1 : change.Index;
+                yield return change;
+            }
+
+            RequireRunning();
+            if (after is null)
+                throw new OperationFailedException(Outcome.Unavailable, $"group '{id}': {InterruptedWatch}");
+            await Task.Delay(ResumePause, Time, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <inheritdoc cref="ReplicationExtensions.WatchReplicaAsync"/>
+    public async IAsyncEnumerable<GroupEvent> WatchReplicaAsync(
+        ReadOnlyMemory<byte> prefix, long? after, bool withPositions, [EnumeratorCancellation] CancellationToken cancellation)
     {
         if (after is { } index)
             await RequireReachedAsync(index, cancellation).ConfigureAwait(false);

@@ -49,7 +49,7 @@ internal abstract partial class DirectedReplica
     }
 
     private bool MayCarry(IReadOnlyList<MemberId> members) =>
-        members.Count >= Math.Max(_record!.MinInView, _record.View.Nodes.Count - 1) && SufficeForWrites(members);
+        members.Count >= Math.Max(MinInView, _record!.View.Nodes.Count - 1) && SufficeForWrites(members);
 
     private bool StaysLearner(Progress learner) => learner.Disk is { IsSlow: true } && !OwnDisk.IsSlow && MayCarry(_record!.View.Members);
 }

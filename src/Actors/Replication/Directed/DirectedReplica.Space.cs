@@ -12,7 +12,7 @@ internal abstract partial class DirectedReplica
 
     private bool WaitsForSpace => _store.Space is SpaceLevel.Exhausted && _record is not null && (IsInPause || LetsOthersGoFirst);
 
-    private bool IsInPause => !_record!.IsBelowMin && Now - _enteredAt < ExhaustedPause;
+    private bool IsInPause => !IsBelowMin && Now - _enteredAt < ExhaustedPause;
 
     /// <summary>A dropped learner hears of the free place first. If it took that place again, a node with space might starve.</summary>
     private bool LetsOthersGoFirst => LacksAnotherNode && !IsPlaceLeftFree;
@@ -20,7 +20,7 @@ internal abstract partial class DirectedReplica
     // The other missing nodes ask once in each election timeout.
     private bool IsPlaceLeftFree => _record!.View.Learners.Count == 0 && Now - _epochLearnedAt >= 3 * _settings.ElectionTimeout;
 
-    protected override bool CanDoWithout(Progress follower) => !_record!.View.IsMember(follower.Id) && !_record.IsBelowMin;
+    protected override bool CanDoWithout(Progress follower) => !_record!.View.IsMember(follower.Id) && !IsBelowMin;
 
     private void GoOnWithoutExhausted()
     {

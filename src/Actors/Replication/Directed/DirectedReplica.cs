@@ -51,15 +51,20 @@ internal abstract partial class DirectedReplica : Replica
     /// <summary>True when this replica has seen a later epoch and does not know its view. It serves nothing until it does.</summary>
     private bool IsWedged => _record is null || _record.Epoch < Epoch;
 
+    private int MinInView => _settings.MinInViewAfterGrowth(_record!.MinInView, _record.View.Nodes.Count);
+
+    /// <summary>True when the view has too few members for writes.</summary>
+    private bool IsBelowMin => _record!.View.Members.Count < MinInView;
+
     // With too few copies no write is answered, not even one that was applied before.
     public override bool KnowsReplies => MayOrder;
 
-    public override bool MayOrder => !_record!.IsBelowMin;
+    public override bool MayOrder => !IsBelowMin;
 
     protected override bool MayAnswerWrites => MayOrder;
 
     public override string WhyNotOrdered =>
-        $"the view has {_record!.View.Members.Count} of at least {_record.MinInView} members (min-in-view)";
+        $"the view has {_record!.View.Members.Count} of at least {MinInView} members (min-in-view)";
 
     protected override long Floor => _entered;
 

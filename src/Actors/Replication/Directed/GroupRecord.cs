@@ -12,7 +12,7 @@ namespace Actors.Replication;
 /// <param name="View">The members in order, with the head of a chain first, and at most one learner.</param>
 /// <param name="Joined">The members that have durably joined the view.</param>
 /// <param name="Serving">The members of the last active view. Each of them holds every committed entry.</param>
-/// <param name="MinInView">With fewer members than this, nothing is written.</param>
+/// <param name="MinInView">With fewer members than this, nothing is written. A group that has grown may need more.</param>
 /// <param name="Genesis">The frame of the group's first entry.</param>
 internal sealed record GroupRecord(
     Epoch Epoch, View View, IReadOnlyList<MemberId> Joined, IReadOnlyList<MemberId> Serving, int MinInView, ReadOnlyMemory<byte> Genesis)
@@ -31,9 +31,6 @@ internal sealed record GroupRecord(
 
     /// <summary>True when all members have joined the view.</summary>
     public bool IsActive => Joined.Count == View.Members.Count;
-
-    /// <summary>True when the view has too few members for writes.</summary>
-    public bool IsBelowMin => View.Members.Count < MinInView;
 
     public void Write(ByteWriter writer)
     {

@@ -14,7 +14,7 @@ internal sealed class ClusterTable(IReplicatedGroup group)
     /// <summary>The value of a key; null when it has none.</summary>
     /// <exception cref="OperationFailedException">The group does not answer.</exception>
     public async Task<byte[]?> ReadAsync(string key, ReadMode mode = ReadMode.Linearizable) =>
-        ValueOf(await _keys.GetAsync(key, mode).ConfigureAwait(false));
+        ValueOf(await _keys.TryGetAsync(key, mode).ConfigureAwait(false));
 
     /// <summary>Changes a value by compare-and-swap.</summary>
     /// <param name="key">The key.</param>
@@ -27,13 +27,13 @@ internal sealed class ClusterTable(IReplicatedGroup group)
     {
         for (var (isInDoubt, failures) = (false, 0); ;)
         {
-            var read = await _keys.GetAsync(key).ConfigureAwait(false);
+            var read = await _keys.TryGetAsync(key).ConfigureAwait(false);
             if (isInDoubt && read.Outcome is not Outcome.Ok)
                 throw new OperationFailedException(Outcome.Unknown, read.Error);
             if (change(ValueOf(read)) is not { } next)
                 return;
             var condition = read.Found ? Precondition.IfRevision(read.Revision) : Precondition.IfMissing;
-            var written = await _keys.PutAsync(key, next, condition).ConfigureAwait(false);
+            var written = await _keys.TryPutAsync(key, next, condition).ConfigureAwait(false);
             if (written.Changed)
                 return;
             isInDoubt |= written.Outcome is Outcome.Unknown;
@@ -43,7 +43,7 @@ internal sealed class ClusterTable(IReplicatedGroup group)
     }
 
     /// <summary>Reports the keys that begin with a prefix, and then each change. One replica is enough, so values may be old.</summary>
-    /// <remarks>It ends or throws when the replica goes away, so run it with <see cref="Jobs.Repeat"/>.</remarks>
+    /// <remarks>It may throw when the replica goes away, so run it with <see cref="Jobs.Repeat"/>.</remarks>
     public async Task FollowAsync(string prefix, Action<string, ReadOnlyMemory<byte>> report, CancellationToken stop)
     {
         var (start, index) = (System.Text.Encoding.UTF8.GetBytes(prefix), (long?)null);

@@ -14,9 +14,9 @@ public sealed partial class KeyValueClient
 {
     /// <summary>Applies all changes of a transaction if all its conditions hold, and otherwise none.</summary>
     /// <param name="transaction">In a keyspace, all its keys must have the same shard key.</param>
-    /// <param name="token">An idempotency token; see <see cref="IReplicatedGroup.SubmitAsync"/>.</param>
+    /// <param name="token">An idempotency token; see <see cref="IReplicatedGroup.TrySubmitAsync"/>.</param>
     /// <param name="timeout">Counted from now; null for the configured request time-out.</param>
-    public async Task<TransactionResult> CommitAsync(
+    public async Task<TransactionResult> TryCommitAsync(
         KeyValueTransaction transaction, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
     {
         ArgumentNullException.ThrowIfNull(transaction);
@@ -25,21 +25,21 @@ public sealed partial class KeyValueClient
         return KeyValueResult.From(reply, Outcome.Unknown, TransactionCodec.Failure, TransactionCodec.ReadReply);
     }
 
-    /// <summary>Like <see cref="PutAsync"/>. The key is deleted after <paramref name="timeToLive"/>, and never before.</summary>
+    /// <summary>Like <see cref="TryPutAsync"/>. The key is deleted after <paramref name="timeToLive"/>, and never before.</summary>
     /// <remarks>While a group has keys that expire, each write to it also reads the old value.</remarks>
-    public async Task<WriteResult> PutExpiringAsync(
+    public async Task<WriteResult> TryPutExpiringAsync(
         ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, TimeSpan timeToLive,
         Precondition condition = default, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
     {
         var put = new KeyValueTransaction().Put(key, value, timeToLive);
         if (condition != Precondition.None)
             put.If(key, condition);
-        return new WriteResult(await CommitAsync(put, token, timeout).ConfigureAwait(false));
+        return new WriteResult(await TryCommitAsync(put, token, timeout).ConfigureAwait(false));
     }
 
-    /// <summary>Like <see cref="GetAsync"/>, with <see cref="GetResult.ExpiresAt"/>. It uses no near copy.</summary>
-    /// <inheritdoc cref="GetAsync"/>
-    public async Task<GetResult> GetWithExpiryAsync(
+    /// <summary>Like <see cref="TryGetAsync"/>, with <see cref="GetResult.ExpiresAt"/>. It uses no near copy.</summary>
+    /// <inheritdoc cref="TryGetAsync"/>
+    public async Task<GetResult> TryGetWithExpiryAsync(
         ReadOnlyMemory<byte> key, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
     {
         var reply = await QueryAsync(new() { Op = KeyValueOp.GetWithExpiry, Key = key.Span }, mode, timeout).ConfigureAwait(false);
@@ -50,7 +50,7 @@ public sealed partial class KeyValueClient
     /// <remarks>After a failure, some of the keys may be deleted. Call it again for the others.</remarks>
     /// <param name="prefix">1 to 1024 bytes.</param>
     /// <param name="cancellation">Ends the deletion after the present page.</param>
-    public async Task<DeletePrefixResult> DeletePrefixAsync(ReadOnlyMemory<byte> prefix, CancellationToken cancellation = default)
+    public async Task<DeletePrefixResult> TryDeletePrefixAsync(ReadOnlyMemory<byte> prefix, CancellationToken cancellation = default)
     {
         for (var (after, deleted) = (ReadOnlyMemory<byte>.Empty, 0L); ;)
         {
@@ -84,7 +84,7 @@ public sealed partial class KeyValueClient
     {
         var page = prefix.IsEmpty
             ? new ScanPage(KeyValueLimits.EmptyPrefix)
-            : await ScanAsync(prefix, after, keysOnly: true).ConfigureAwait(false);
+            : await TryScanAsync(prefix, after, keysOnly: true).ConfigureAwait(false);
         var results = await Task.WhenAll(page.Entries
             .GroupBy(entry => (_group as IHasShardKeys)?.ShardKeyOf(entry.Key.Span) ?? [], BytesComparer.Instance)
             .SelectMany(together => together.Chunk(KeyValueLimits.MaxTransactionSteps))
@@ -95,5 +95,5 @@ public sealed partial class KeyValueClient
     }
 
     private Task<TransactionResult> DeleteAllAsync(KeyValueEntry[] entries) =>
-        CommitAsync(entries.Aggregate(new KeyValueTransaction(), (transaction, entry) => transaction.Delete(entry.Key)));
+        TryCommitAsync(entries.Aggregate(new KeyValueTransaction(), (transaction, entry) => transaction.Delete(entry.Key)));
 }

@@ -1,11 +1,14 @@
 using System.Runtime.CompilerServices;
+using Actors.Replication.Operations;
 
 namespace Actors.Replication.KeyValue;
 
 /// <summary>The client of a group that replicates a <see cref="KeyValueMachine"/>. Keys and values are bytes. <see cref="KeyValueText"/> adds methods for texts.</summary>
 /// <remarks>
-/// It may be used from several threads if the group may. Failures are in the result and are not thrown. A request over <see cref="KeyValueLimits"/> is not sent, and ends as
-/// <see cref="Outcome.TooLarge"/>. An empty key or a limit out of range ends as <see cref="Outcome.Failed"/>.
+/// It may be used from several threads if the group may. A failed call throws an <see cref="OperationFailedException"/>, and its form
+/// with <c>Try</c> returns the <see cref="Outcome"/> instead. A failed condition and a missing key are no failures. A request over
+/// <see cref="KeyValueLimits"/> is not sent, and ends as <see cref="Outcome.TooLarge"/>. An empty key or a limit out of range ends as
+/// <see cref="Outcome.Failed"/>.
 /// </remarks>
 /// <param name="group">The group's client.</param>
 public sealed partial class KeyValueClient(IReplicatedGroup group)
@@ -16,24 +19,24 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
     /// <param name="key">1 to 1024 bytes.</param>
     /// <param name="value">0 to 65,536 bytes.</param>
     /// <param name="condition">What must be true of the key; nothing by default.</param>
-    /// <param name="token">An idempotency token; see <see cref="IReplicatedGroup.SubmitAsync"/>.</param>
+    /// <param name="token">An idempotency token; see <see cref="IReplicatedGroup.TrySubmitAsync"/>.</param>
     /// <param name="timeout">Counted from now; null for the configured request time-out.</param>
-    public async Task<WriteResult> PutAsync(
+    public async Task<WriteResult> TryPutAsync(
         ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, Precondition condition = default, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
         Written(await SubmitAsync(new KeyValueCommand { Op = KeyValueOp.Put, Key = key.Span, Condition = condition, Value = value.Span }, token, timeout).ConfigureAwait(false));
 
     /// <summary>Removes a key. A missing key is not an error: the result then says that nothing changed.</summary>
-    /// <inheritdoc cref="PutAsync"/>
-    public async Task<WriteResult> DeleteAsync(ReadOnlyMemory<byte> key, Precondition condition = default, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+    /// <inheritdoc cref="TryPutAsync"/>
+    public async Task<WriteResult> TryDeleteAsync(ReadOnlyMemory<byte> key, Precondition condition = default, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
         Written(await SubmitAsync(new KeyValueCommand { Op = KeyValueOp.Delete, Key = key.Span, Condition = condition }, token, timeout).ConfigureAwait(false));
 
     /// <summary>Sets a key to <paramref name="value"/> if its present value is <paramref name="expected"/>.</summary>
-    /// <param name="key">1 to 1024 bytes. A missing key has no value: use <see cref="PutAsync"/> with <see cref="Precondition.IfMissing"/>.</param>
+    /// <param name="key">1 to 1024 bytes. A missing key has no value: use <see cref="TryPutAsync"/> with <see cref="Precondition.IfMissing"/>.</param>
     /// <param name="expected">The value that the key must have. With <paramref name="value"/> it may take at most 65,536 bytes. For larger values use a condition on the revision.</param>
     /// <param name="value">The new value.</param>
-    /// <param name="token">An idempotency token; see <see cref="IReplicatedGroup.SubmitAsync"/>.</param>
+    /// <param name="token">An idempotency token; see <see cref="IReplicatedGroup.TrySubmitAsync"/>.</param>
     /// <param name="timeout">Counted from now; null for the configured request time-out.</param>
-    public async Task<WriteResult> CompareAndSetAsync(
+    public async Task<WriteResult> TryCompareAndSetAsync(
         ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> expected, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
         Written(await SubmitAsync(new KeyValueCommand { Op = KeyValueOp.CompareAndSet, Key = key.Span, Expected = expected.Span, Value = value.Span }, token, timeout).ConfigureAwait(false));
 
@@ -41,9 +44,9 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
     /// <remarks>Ends as <see cref="Outcome.Failed"/> when the value is not a signed 64-bit number or the sum would not be one.</remarks>
     /// <param name="key">1 to 1024 bytes.</param>
     /// <param name="delta">May be negative.</param>
-    /// <param name="token">An idempotency token; see <see cref="IReplicatedGroup.SubmitAsync"/>.</param>
+    /// <param name="token">An idempotency token; see <see cref="IReplicatedGroup.TrySubmitAsync"/>.</param>
     /// <param name="timeout">Counted from now; null for the configured request time-out.</param>
-    public async Task<IncrementResult> IncrementAsync(ReadOnlyMemory<byte> key, long delta = 1, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
+    public async Task<IncrementResult> TryIncrementAsync(ReadOnlyMemory<byte> key, long delta = 1, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
     {
         var reply = await SubmitAsync(new KeyValueCommand { Op = KeyValueOp.Increment, Key = key.Span, Delta = delta }, token, timeout).ConfigureAwait(false);
         return KeyValueResult.From(reply, Outcome.Unknown, r => new IncrementResult(r), KeyValueCodec.ReadIncrementReply);
@@ -53,7 +56,7 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
     /// <param name="key">1 to 1024 bytes.</param>
     /// <param name="mode">How fresh the answer must be; linearizable by default.</param>
     /// <param name="timeout">Counted from now; null for the configured request time-out.</param>
-    public async Task<GetResult> GetAsync(ReadOnlyMemory<byte> key, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
+    public async Task<GetResult> TryGetAsync(ReadOnlyMemory<byte> key, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
     {
         var reply = await QueryAsync(new KeyValueQuery { Op = KeyValueOp.Get, Key = key.Span }, mode, timeout).ConfigureAwait(false);
         return KeyValueResult.From(reply, Outcome.Failed, r => new GetResult(r), KeyValueCodec.ReadGetReply);
@@ -68,17 +71,17 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
     /// </param>
     /// <param name="maxAge">The highest <see cref="KeyValueResult.Age"/> of the answer; null for any age.</param>
     /// <param name="timeout">For each of the reads; null for the configured request time-out.</param>
-    public async Task<GetResult> GetRecentAsync(ReadOnlyMemory<byte> key, ReadMode mode, long atLeast = 0, TimeSpan? maxAge = null, TimeSpan? timeout = null)
+    public async Task<GetResult> TryGetRecentAsync(ReadOnlyMemory<byte> key, ReadMode mode, long atLeast = 0, TimeSpan? maxAge = null, TimeSpan? timeout = null)
     {
-        var near = await GetAsync(key, mode, timeout).ConfigureAwait(false);
+        var near = await TryGetAsync(key, mode, timeout).ConfigureAwait(false);
         var isTooOld = near.Outcome is Outcome.Ok && (near.Index < atLeast || near.Age > maxAge);
         if (!isTooOld)
             return near;
-        var latest = await GetAsync(key, ReadMode.Linearizable, timeout).ConfigureAwait(false);
+        var latest = await TryGetAsync(key, ReadMode.Linearizable, timeout).ConfigureAwait(false);
 
         // With reads = any, a member answers for a key without knowing of the latest commits of other keys.
         if (LacksRevision(latest))
-            latest = await GetAsync(key, ReadMode.Barrier, timeout).ConfigureAwait(false);
+            latest = await TryGetAsync(key, ReadMode.Barrier, timeout).ConfigureAwait(false);
         if (!LacksRevision(latest))
             return latest;
         var error = $"'{_group.Id}' has reached revision {latest.Index} for this key, not {atLeast}: "
@@ -99,7 +102,7 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
     /// <param name="keysOnly">Leaves the values out.</param>
     /// <param name="mode">How fresh the answer must be. Stale pages may come from different replicas, and a later page may then show an earlier index.</param>
     /// <param name="timeout">Counted from now; null for the configured request time-out.</param>
-    public async Task<ScanPage> ScanAsync(
+    public async Task<ScanPage> TryScanAsync(
         ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after = default, int limit = KeyValueLimits.MaxPageEntries, bool keysOnly = false, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
     {
         var query = new KeyValueQuery { Op = KeyValueOp.Scan, Prefix = prefix.Span, After = after.Span, Limit = limit, KeysOnly = keysOnly };
@@ -112,19 +115,17 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
     /// To follow all changes from here on, watch after the index of the first page. For several shard keys of a keyspace, call
     /// <see cref="IKeyspace.PositionAsync"/> before the scan, and watch after that position. Neither holds for stale pages.
     /// </remarks>
-    /// <inheritdoc cref="ScanAsync"/>
-    /// <exception cref="ScanFailedException">A page could not be read.</exception>
-    public async IAsyncEnumerable<ScanPage> ScanPagesAsync(
+    /// <inheritdoc cref="TryScanAsync"/>
+    /// <exception cref="OperationFailedException">A page could not be read. The pages before it are valid.</exception>
+    public async IAsyncEnumerable<KeyPage> ScanPagesAsync(
         ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after = default, int limit = KeyValueLimits.MaxPageEntries, bool keysOnly = false, ReadMode mode = ReadMode.Linearizable,
         [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        ScanPage page;
+        KeyPage page;
         do
         {
             cancellation.ThrowIfCancellationRequested();
             page = await ScanAsync(prefix, after, limit, keysOnly, mode).ConfigureAwait(false);
-            if (page.Outcome is not Outcome.Ok)
-                throw new ScanFailedException(page);
             yield return page;
             after = page.More ? page.Entries[^1].Key : default;
         }
@@ -135,7 +136,8 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
     /// <param name="prefix">The beginning of the keys, at most 1024 bytes. Empty for all keys.</param>
     /// <param name="after">Only changes with a higher revision are returned. With null the watch begins with the next change.</param>
     /// <param name="cancellation">Ends the watch.</param>
-    /// <remarks>The stream ends when this node's replica starts again or leaves the group. Then resume after the last change.</remarks>
+    /// <inheritdoc cref="IReplicatedGroup.WatchAsync" path="/remarks"/>
+    /// <exception cref="OperationFailedException">The watch cannot continue, for example because the actor system has ended.</exception>
     /// <exception cref="CompactedException">Changes after <paramref name="after"/> are no longer held. Scan the keys, then watch after the index of the first page.</exception>
     /// <exception cref="CommandRejectedException">The group's events are not those of a key-value machine.</exception>
     public async IAsyncEnumerable<KeyValueChange> WatchAsync(ReadOnlyMemory<byte> prefix, long? after = null, [EnumeratorCancellation] CancellationToken cancellation = default)
@@ -161,5 +163,5 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
             : _group.SubmitOwnedAsync(KeyValueCodec.WriteCommand(command), token, timeout);
 
     private Task<GroupReply> QueryAsync(in KeyValueQuery query, ReadMode mode, TimeSpan? timeout) =>
-        KeyValueLimits.Refusal(query) is { } refused ? Task.FromResult(refused) : _group.QueryAsync(KeyValueCodec.WriteQuery(query), mode, timeout);
+        KeyValueLimits.Refusal(query) is { } refused ? Task.FromResult(refused) : _group.TryQueryAsync(KeyValueCodec.WriteQuery(query), mode, timeout);
 }

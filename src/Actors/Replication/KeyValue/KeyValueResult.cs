@@ -1,6 +1,7 @@
 namespace Actors.Replication.KeyValue;
 
-/// <summary>The common part of all results of a <see cref="KeyValueClient"/>. The other fields are valid only when <see cref="Outcome"/> is <see cref="Outcome.Ok"/>.</summary>
+/// <summary>The common part of the results of the <c>Try</c> calls of a <see cref="KeyValueClient"/>.</summary>
+/// <remarks>The other fields are valid only when <see cref="Outcome"/> is <see cref="Outcome.Ok"/>.</remarks>
 public abstract record KeyValueResult
 {
     private protected KeyValueResult(GroupReply reply)
@@ -137,7 +138,7 @@ public sealed record GetResult : KeyValueResult
     /// <summary>The value; empty when the key does not exist.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 
-    /// <summary>When the key expires; null for never. Only <see cref="KeyValueClient.GetWithExpiryAsync"/> sets it.</summary>
+    /// <summary>When the key expires; null for never. Only <see cref="KeyValueClient.TryGetWithExpiryAsync"/> sets it.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
 }
 
@@ -176,13 +177,4 @@ public readonly record struct KeyValueChange(ReadOnlyMemory<byte> Key, bool Dele
 
     /// <summary>A watch after this revision misses nothing. In the middle of a transaction, it gets that whole transaction again.</summary>
     public long ResumeAfter => More ? Revision - 1 : Revision;
-}
-
-/// <summary>A page of a longer scan could not be read. The pages before it are valid.</summary>
-public sealed class ScanFailedException : Exception
-{
-    internal ScanFailedException(ScanPage page) : base($"scan ended as {page.Outcome}: {page.Error}") => Outcome = page.Outcome;
-
-    /// <summary>How the request for the page ended.</summary>
-    public Outcome Outcome { get; }
 }

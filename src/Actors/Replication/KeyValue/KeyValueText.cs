@@ -14,36 +14,87 @@ public static partial class KeyValueText
     public static string ToText(this ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
 
     /// <inheritdoc cref="KeyValueClient.PutAsync"/>
-    public static Task<WriteResult> PutAsync(this KeyValueClient client, string key, string value, Precondition condition = default, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+    public static Task<KeyWrite> PutAsync(
+        this KeyValueClient client, string key, string value, Precondition condition = default, ReadOnlyMemory<byte> token = default,
+        TimeSpan? timeout = null) =>
         client.PutAsync(Bytes(key), Bytes(value), condition, token, timeout);
 
+    /// <inheritdoc cref="KeyValueClient.TryPutAsync"/>
+    public static Task<WriteResult> TryPutAsync(
+        this KeyValueClient client, string key, string value, Precondition condition = default, ReadOnlyMemory<byte> token = default,
+        TimeSpan? timeout = null) =>
+        client.TryPutAsync(Bytes(key), Bytes(value), condition, token, timeout);
+
     /// <inheritdoc cref="KeyValueClient.PutAsync"/>
-    public static Task<WriteResult> PutAsync(this KeyValueClient client, string key, ReadOnlyMemory<byte> value, Precondition condition = default, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+    public static Task<KeyWrite> PutAsync(
+        this KeyValueClient client, string key, ReadOnlyMemory<byte> value, Precondition condition = default,
+        ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
         client.PutAsync(Bytes(key), value, condition, token, timeout);
 
+    /// <inheritdoc cref="KeyValueClient.TryPutAsync"/>
+    public static Task<WriteResult> TryPutAsync(
+        this KeyValueClient client, string key, ReadOnlyMemory<byte> value, Precondition condition = default,
+        ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+        client.TryPutAsync(Bytes(key), value, condition, token, timeout);
+
     /// <inheritdoc cref="KeyValueClient.DeleteAsync"/>
-    public static Task<WriteResult> DeleteAsync(this KeyValueClient client, string key, Precondition condition = default, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+    public static Task<KeyWrite> DeleteAsync(
+        this KeyValueClient client, string key, Precondition condition = default, ReadOnlyMemory<byte> token = default,
+        TimeSpan? timeout = null) =>
         client.DeleteAsync(Bytes(key), condition, token, timeout);
 
+    /// <inheritdoc cref="KeyValueClient.TryDeleteAsync"/>
+    public static Task<WriteResult> TryDeleteAsync(
+        this KeyValueClient client, string key, Precondition condition = default, ReadOnlyMemory<byte> token = default,
+        TimeSpan? timeout = null) =>
+        client.TryDeleteAsync(Bytes(key), condition, token, timeout);
+
     /// <inheritdoc cref="KeyValueClient.CompareAndSetAsync"/>
-    public static Task<WriteResult> CompareAndSetAsync(this KeyValueClient client, string key, string expected, string value, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+    public static Task<KeyWrite> CompareAndSetAsync(
+        this KeyValueClient client, string key, string expected, string value, ReadOnlyMemory<byte> token = default,
+        TimeSpan? timeout = null) =>
         client.CompareAndSetAsync(Bytes(key), Bytes(expected), Bytes(value), token, timeout);
 
+    /// <inheritdoc cref="KeyValueClient.TryCompareAndSetAsync"/>
+    public static Task<WriteResult> TryCompareAndSetAsync(
+        this KeyValueClient client, string key, string expected, string value, ReadOnlyMemory<byte> token = default,
+        TimeSpan? timeout = null) =>
+        client.TryCompareAndSetAsync(Bytes(key), Bytes(expected), Bytes(value), token, timeout);
+
     /// <inheritdoc cref="KeyValueClient.IncrementAsync"/>
-    public static Task<IncrementResult> IncrementAsync(this KeyValueClient client, string key, long delta = 1, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+    public static Task<KeyIncrement> IncrementAsync(
+        this KeyValueClient client, string key, long delta = 1, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
         client.IncrementAsync(Bytes(key), delta, token, timeout);
 
+    /// <inheritdoc cref="KeyValueClient.TryIncrementAsync"/>
+    public static Task<IncrementResult> TryIncrementAsync(
+        this KeyValueClient client, string key, long delta = 1, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+        client.TryIncrementAsync(Bytes(key), delta, token, timeout);
+
     /// <inheritdoc cref="KeyValueClient.GetAsync"/>
-    public static Task<GetResult> GetAsync(this KeyValueClient client, string key, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
+    public static Task<KeyRead> GetAsync(
+        this KeyValueClient client, string key, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
         client.GetAsync(Bytes(key), mode, timeout);
 
+    /// <inheritdoc cref="KeyValueClient.TryGetAsync"/>
+    public static Task<GetResult> TryGetAsync(
+        this KeyValueClient client, string key, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
+        client.TryGetAsync(Bytes(key), mode, timeout);
+
     /// <inheritdoc cref="KeyValueClient.ScanAsync"/>
-    public static Task<ScanPage> ScanAsync(
-        this KeyValueClient client, string prefix, string after = "", int limit = KeyValueLimits.MaxPageEntries, bool keysOnly = false, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
+    public static Task<KeyPage> ScanAsync(
+        this KeyValueClient client, string prefix, string after = "", int limit = KeyValueLimits.MaxPageEntries, bool keysOnly = false,
+        ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
         client.ScanAsync(Bytes(prefix), Bytes(after), limit, keysOnly, mode, timeout);
 
+    /// <inheritdoc cref="KeyValueClient.TryScanAsync"/>
+    public static Task<ScanPage> TryScanAsync(
+        this KeyValueClient client, string prefix, string after = "", int limit = KeyValueLimits.MaxPageEntries, bool keysOnly = false,
+        ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
+        client.TryScanAsync(Bytes(prefix), Bytes(after), limit, keysOnly, mode, timeout);
+
     /// <inheritdoc cref="KeyValueClient.ScanPagesAsync"/>
-    public static IAsyncEnumerable<ScanPage> ScanPagesAsync(
+    public static IAsyncEnumerable<KeyPage> ScanPagesAsync(
         this KeyValueClient client, string prefix, string after = "", int limit = KeyValueLimits.MaxPageEntries, bool keysOnly = false, ReadMode mode = ReadMode.Linearizable, CancellationToken cancellation = default) =>
         client.ScanPagesAsync(Bytes(prefix), Bytes(after), limit, keysOnly, mode, cancellation);
 
@@ -57,20 +108,35 @@ public static partial class KeyValueText
         client.WatchBatchesAsync(Bytes(prefix), after, cancellation);
 
     /// <inheritdoc cref="KeyValueClient.PutExpiringAsync"/>
-    public static Task<WriteResult> PutExpiringAsync(
-        this KeyValueClient client, string key, string value, TimeSpan timeToLive,
-        Precondition condition = default, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+    public static Task<KeyWrite> PutExpiringAsync(
+        this KeyValueClient client, string key, string value, TimeSpan timeToLive, Precondition condition = default,
+        ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
         client.PutExpiringAsync(Bytes(key), Bytes(value), timeToLive, condition, token, timeout);
 
+    /// <inheritdoc cref="KeyValueClient.TryPutExpiringAsync"/>
+    public static Task<WriteResult> TryPutExpiringAsync(
+        this KeyValueClient client, string key, string value, TimeSpan timeToLive, Precondition condition = default,
+        ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+        client.TryPutExpiringAsync(Bytes(key), Bytes(value), timeToLive, condition, token, timeout);
+
     /// <inheritdoc cref="KeyValueClient.GetWithExpiryAsync"/>
-    public static Task<GetResult> GetWithExpiryAsync(
+    public static Task<KeyRead> GetWithExpiryAsync(
         this KeyValueClient client, string key, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
         client.GetWithExpiryAsync(Bytes(key), mode, timeout);
 
+    /// <inheritdoc cref="KeyValueClient.TryGetWithExpiryAsync"/>
+    public static Task<GetResult> TryGetWithExpiryAsync(
+        this KeyValueClient client, string key, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
+        client.TryGetWithExpiryAsync(Bytes(key), mode, timeout);
+
     /// <inheritdoc cref="KeyValueClient.DeletePrefixAsync"/>
-    public static Task<DeletePrefixResult> DeletePrefixAsync(
-        this KeyValueClient client, string prefix, CancellationToken cancellation = default) =>
+    public static Task<long> DeletePrefixAsync(this KeyValueClient client, string prefix, CancellationToken cancellation = default) =>
         client.DeletePrefixAsync(Bytes(prefix), cancellation);
+
+    /// <inheritdoc cref="KeyValueClient.TryDeletePrefixAsync"/>
+    public static Task<DeletePrefixResult> TryDeletePrefixAsync(
+        this KeyValueClient client, string prefix, CancellationToken cancellation = default) =>
+        client.TryDeletePrefixAsync(Bytes(prefix), cancellation);
 
     /// <summary>A key for an error message, at most its first 64 bytes. A key that is one line of text is quoted, and any other is written in hexadecimal.</summary>
     internal static string Describe(ReadOnlySpan<byte> key, int mostBytes = MaxDescribedBytes)

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Akka.Event;
 
@@ -104,7 +103,7 @@ internal sealed class Jobs(TimeProvider time, Action<string, Exception, bool> re
         catch (Exception e)
         {
             if (!_stop.IsCancellationRequested)
-                report(name, e, e is OperationFailedException or CompactedException or ScanFailedException);
+                report(name, e, e is OperationFailedException or CompactedException);
         }
     }
 }

@@ -55,7 +55,7 @@ public sealed class OperationFailedException : Exception
     public Outcome Outcome { get; }
 
     /// <summary>True when the request that failed is known to have changed nothing.</summary>
-    public bool NotApplied => Outcome.IsNotApplied();
+    public bool NotApplied => Outcome.IsNotApplied() && !this.Has(FailureMark.MayBeApplied);
 
     /// <summary>See <see cref="GroupReply.IsDiskFull"/>.</summary>
     public bool IsDiskFull => SpaceRule.IsRefusal(Outcome, Message);

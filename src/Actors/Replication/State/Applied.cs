@@ -31,6 +31,9 @@ internal readonly record struct Applied(Outcome Outcome, ReadOnlyMemory<byte> Pa
     /// <summary>True when the command may succeed later in a roll-out. The client then submits it again until its time-out.</summary>
     public bool AwaitsUpgrade => Outcome is Outcome.Overloaded && Payload.Length == 1;
 
+    /// <summary>True when a read model is still being built. The client then repeats the query until its time-out.</summary>
+    public bool AwaitsCatchUp => Outcome is Outcome.Unavailable && Payload.Length == 1;
+
     /// <summary>True for the result of a <see cref="BlamedException"/>. No other failure has a payload.</summary>
     public static bool IsBlame(in GroupReply reply) => reply is { Outcome: Outcome.Failed, Payload.IsEmpty: false };
 
@@ -48,6 +51,7 @@ internal readonly record struct Applied(Outcome Outcome, ReadOnlyMemory<byte> Pa
     public static Applied Failure(Exception e, long revision) => e switch
     {
         NotNowException { AwaitsUpgrade: true } => UntilUpgrade(e.Message, revision),
+        NotNowException { AwaitsCatchUp: true } => new(Outcome.Unavailable, new byte[] { 1 }, 0, e.Message),
         NotNowException => new(Outcome.Overloaded, default, 0, e.Message),
         BlamedException => new(Outcome.Failed, new byte[] { 1 }, revision, e.Message),
         ElsewhereException => new(Outcome.Elsewhere, default, revision, Shortened(e.Message)),

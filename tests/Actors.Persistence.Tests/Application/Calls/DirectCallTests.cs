@@ -280,10 +280,11 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
 
     private async Task StartAsync(bool isDirect = true, string hocon = "")
     {
-        // One test holds a connection up, for as long as the machine needs to fill it.
+        // One test holds the host's reader up, for as long as the machine needs to fill a queue. Neither end may close the connection.
+        const string Patient = "akka.remote.transport-failure-detector.acceptable-heartbeat-pause = 60 s";
         _caller = await _cluster.StartNodeAsync(app => app.AddEntity<Tally>("tallies", shards: 2).ConfigureAkka(akka =>
-            akka.AddHocon($"akka.remote.transport-failure-detector.acceptable-heartbeat-pause = 60 s\n{hocon}", HoconAddMode.Prepend)));
-        _host = await _cluster.StartClientAsync(app => app.AddEntity<Tally>("tallies", shards: 2).DirectCalls = isDirect);
+            akka.AddHocon($"{Patient}\n{hocon}", HoconAddMode.Prepend)));
+        _host = await _cluster.StartClientAsync(app => app.AddEntity<Tally>("tallies", shards: 2).DirectCalls = isDirect, Patient);
         await MixedCluster.UpAsync(_host);
         await Eventually.TrueAsync("both regions are registered", async () =>
             (await Tallies.Region.AskRepeating<CurrentRegions>(GetCurrentRegions.Instance)).Regions.Count == 2);

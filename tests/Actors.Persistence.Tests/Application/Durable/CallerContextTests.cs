@@ -55,16 +55,20 @@ public sealed class CallerContextTests : NotebookTest
     }
 
     [Fact, Gate]
-    public async Task A_thin_client_sends_its_context_and_a_token_does_not_compare_it()
+    public async Task A_thin_client_sends_its_context_and_its_token_answers_no_other_one()
     {
         await using var cluster = new MixedCluster { Service = Knobs };
         await cluster.StartNodeAsync(app => app.AddEntity<Notebook>("books", shards: 1));
         var book = (await cluster.StartThinClientAsync()).Get<Entities<IBooks>>()["ann"];
 
         using (Eve.Enter())
+        {
             await book.Ask(new Script("who is"), "token");
+            Assert.Equal(["is:eve"], (await book.Ask(new Script("who is"), "token")).Lines);
+        }
 
-        Assert.Equal(["is:eve"], (await book.Ask(new Script("who is"), "token")).Lines);
+        var reuse = await Assert.ThrowsAsync<OperationFailedException>(() => book.Ask(new Script("who is"), "token"));
+        Assert.Equal(Outcome.TokenReused, reuse.Outcome);
     }
 
     [Fact, Gate]

@@ -147,6 +147,7 @@ public sealed class EntityBacklogTests : NotebookTest
     [Fact]
     public async Task Effects_wait_for_a_handler_and_are_tried_again_and_their_results_come_in_order()
     {
+        UseClusterNode();
         await StartAsync();
         await RunAsync("emit one record a; emit two record b");
 

@@ -78,6 +78,7 @@ public sealed class EntityErasureTests : NotebookTest
     public async Task Messages_and_effects_are_still_delivered_and_their_returns_and_results_are_dropped(int groups)
     {
         Hocon = $"akka.persistence.journal.replicated.groups = {groups}\nactors.pause-inboxes = on";
+        UseClusterNode();
         await StartAsync();
         await RunAsync("record a");
         var other = IdInOtherGroup("book-");

@@ -1,12 +1,16 @@
 using System.Net;
+using Actors.Hosting;
 using Actors.Hosting.Journals;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
+using Actors.TestKit;
 using Actors.Typed;
 using Akka.Configuration;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 
 namespace Actors.Persistence.Tests.Application.Durable;
 
@@ -107,8 +111,9 @@ public sealed class EntityOperatorTests : NotebookTest
     }
 
     [Fact]
-    public async Task An_effect_without_a_handler_degrades_the_health_until_one_is_added()
+    public async Task An_effect_without_a_handler_logs_an_error_and_degrades_the_health_until_one_is_added()
     {
+        UseClusterNode();
         await StartAsync();
         await HealthBecomesAsync(HealthStatus.Healthy);
 
@@ -116,6 +121,7 @@ public sealed class EntityOperatorTests : NotebookTest
 
         var trouble = await HealthBecomesAsync(HealthStatus.Degraded);
         Assert.Equal("the effects of 'books' have no handler: call AddEffectHandler on a member", trouble);
+        await LogsErrorAsync(trouble!);
         await StartAsync(AddErrands);
         await HealthBecomesAsync(HealthStatus.Healthy);
     }
@@ -123,8 +129,9 @@ public sealed class EntityOperatorTests : NotebookTest
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_effect_of_a_state_machine_without_a_handler_degrades_the_health_too(bool isKeyspace)
+    public async Task An_effect_of_a_state_machine_without_a_handler_logs_an_error_and_degrades_the_health_too(bool isKeyspace)
     {
+        UseClusterNode();
         await StartAsync(app => _ = isKeyspace ? app.AddKeyspace<Mailroom>("mail") : app.AddGroup<Mailroom>("mail"));
 
         await (isKeyspace
@@ -132,6 +139,37 @@ public sealed class EntityOperatorTests : NotebookTest
             : App.Get<TypedGroup<string, long>>().SubmitAsync("hello"));
 
         Assert.StartsWith("the effects of 'mail' have no handler", await HealthBecomesAsync(HealthStatus.Degraded));
+        await LogsErrorAsync("the effects of 'mail' have no handler");
+    }
+
+    [Theory]
+    [InlineData("Production")]
+    [InlineData("Development")]
+    public async Task A_test_node_and_a_development_node_do_not_start_without_the_handlers_of_their_effects(string environment)
+    {
+        var folder = Directory.CreateTempSubdirectory("actors-handlers-");
+        var ports = Ports.Free(2);
+        string[] settings = [$"Actors:DataDirectory={folder}", $"Actors:Address=127.0.0.1:{ports[0]}", $"Actors:Http:Port={ports[1]}"];
+        await using (var app = new DiaryApp(environment, environment is "Development" ? settings : [], Declare))
+        {
+            var refusal = await Assert.ThrowsAsync<ConfigurationException>(app.StartAsync);
+
+            string[] names = ["books", "group", "keyspace"];
+            var lines = names.Select(name =>
+                $"nothing would carry out the effects of '{name}': call AddEffectHandler<YourHandler>(\"{name}\")");
+            Assert.Equal(string.Join("; ", lines), refusal.Message);
+        }
+
+        folder.Delete(recursive: true);
+
+        void Declare(WebApplicationBuilder builder)
+        {
+            builder.Services.AddSingleton(Knobs);
+            builder.AddActors("diary", all => all
+                .AddEntity<Notebook>("books").AddGroup<Mailroom>("group").AddKeyspace<Mailroom>("keyspace").AddGroup<Postbox>("served"));
+            if (environment is not "Development")
+                builder.Services.AddTestNode();
+        }
     }
 
     [Fact]
@@ -171,12 +209,29 @@ public sealed class EntityOperatorTests : NotebookTest
             await Journal.Unchecked[0].Entities.MarkAsync(new ParcelMark("book-bob", Number: 1, process));
     }
 
+    private Task LogsErrorAsync(string text) => Eventually.TrueAsync(
+        "the log has the error", () => App.Log.Any(line => line.Level is LogLevel.Error && line.Text.Contains(text)));
+
     private async Task<string?> HealthBecomesAsync(HealthStatus status)
     {
         await Eventually.TrueAsync($"the backlog is {status}", async () => (await CheckAsync()).Status == status);
         return (await CheckAsync()).Description;
 
         Task<HealthReportEntry> CheckAsync() => MixedCluster.HealthAsync(App, "backlog");
+    }
+
+    private sealed class Postbox : StateMachine<int, long, int>
+    {
+        protected override long Apply(int command)
+        {
+            Emit(command);
+            return 0;
+        }
+    }
+
+    private sealed class Postman(IReplicatedGroup group) : ReplicatedActor<int, long, int>(group)
+    {
+        protected override Task OnEffectAsync(int effect, long number) => Task.CompletedTask;
     }
 
     private sealed class Mailroom : MessagingStateMachine<string, long, string>

@@ -1,7 +1,10 @@
 using System.Data.Common;
+using Actors.Hosting;
+using Actors.Inspection;
 using Actors.Persistence.Projections;
 using Actors.Typed;
 using Akka.Configuration;
+using Akka.Persistence.Hosting;
 using Akka.Persistence.Query;
 using Microsoft.Data.Sqlite;
 
@@ -71,12 +74,79 @@ public sealed class EntityProjectionTests : NotebookTest
         Assert.Equal(["a", "b", "c"], Knobs.Seen.OfType<Jotted>().Select(line => line.Text).Distinct());
         await Admin.PurgeAsync();
         Knobs.Seen.Clear();
-        await App.System.GetProjections().RebuildAsync("typed");
+        await App.System.GetProjections().RebuildWithMessagesAsync("typed");
         await Eventually.TrueAsync("it is rebuilt", () => Typed.Contains("ann 4 c"));
         Assert.Equal(["ann 3 erased", "ann 4 c"], Typed);
 
         Task CatchUpAsync() => Task.WhenAll(
             Book().WaitForProjectionAsync("typed", DiaryApp.Patience), Book().WaitForProjectionAsync("released", DiaryApp.Patience));
+    }
+
+    [Fact]
+    public async Task A_projection_and_a_list_leave_out_a_class_whose_persistence_ids_begin_like_their_own()
+    {
+        await StartAsync(app => app.AddEntity<Page>("pages").AddProjection<Watcher>("typed"));
+        var page = App.Get<Entities<Page>>()["9"];
+        await page.Ask(new Script("record foreign"));
+        await page.Ask(new Script("erase"));
+
+        await RunAsync("record own", "page-8");
+        await Book("page-8").WaitForProjectionAsync("typed", DiaryApp.Patience);
+
+        Assert.Equal(["page-8 1 own"], Typed);
+        Assert.Equal(["page-8"], await ListAsync("books"));
+        Assert.Equal(["9"], await ListAsync("pages"));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => page.WaitForProjectionAsync("typed", DiaryApp.Patience));
+
+        // The journal still knows the owner when the program lacks that class.
+        Knobs = new Knobs();
+        await StartAsync(app => app.AddProjection<Watcher>("second"));
+        await Book("page-8").WaitForProjectionAsync("second", DiaryApp.Patience);
+        Assert.Equal(["page-8 1 own"], Typed);
+
+        async Task<IEnumerable<string>> ListAsync(string type)
+        {
+            var view = NodePlan.Of(App.System).Find<EntityViewFeature>()!.ViewOf(App.System, Group)!;
+            return (await view.ListAsync(type, prefix: "", after: "", limit: 10, default)).Entities.Select(entity => entity.Id);
+        }
+    }
+
+    [Fact]
+    public async Task A_wait_for_a_projection_of_another_class_or_journal_throws()
+    {
+        var other = new ReplicatedJournalOptions(isDefaultPlugin: false, "other");
+        await StartAsync(app => app.AddEntity<Archive>("archives")
+            .ConfigureAkka(akka => akka.WithJournal(other))
+            .AddProjection<OfArchives>("archived").AddProjection<Released>("elsewhere", Source.All.In(other.PluginId)));
+        await RunAsync("record a; archive x record b");
+
+        Assert.Contains("does not read this entity, which is of another class", await RefusalAsync("archived"));
+        Assert.Contains("does not read this entity, which is in another journal", await RefusalAsync("elsewhere"));
+
+        async Task<string> RefusalAsync(string name) =>
+            (await Assert.ThrowsAsync<InvalidOperationException>(() => Book().WaitForProjectionAsync(name, DiaryApp.Patience))).Message;
+    }
+
+    [Fact]
+    public async Task Erased_events_and_deleted_events_of_another_class_stop_no_projection()
+    {
+        Hocon = "akka.persistence.journal.replicated.keep-deleted-events = 0";
+        await StartAsync(app => app.AddEntity<Archive>("archives").AddProjection<Shelf>("shelf"));
+        await RunAsync("record a");
+        await Book().WaitForProjectionAsync("shelf", DiaryApp.Patience);
+        var admin = App.System.GetProjections();
+        await admin.PauseAsync("shelf");
+        await RunAsync("record b; erase; record c");
+        await App.Get<Entities<Archive>>()["x"].Ask(new Script("record foreign"));
+        await Journal.Unchecked[0].DeleteAsync("archives|x", 1);
+
+        foreach (var order in new[] { admin.ResumeAsync, admin.RebuildAsync })
+        {
+            await order("shelf", default);
+            await Book().WaitForProjectionAsync("shelf", DiaryApp.Patience);
+            Assert.Equal(["c"], await App.Get<TypedGroup<Shelved, bool>>().QueryAsync(new TextsOf("ann")));
+            Assert.False((await admin.StatusAsync("shelf")).Slices[0].HasMissedEvents);
+        }
     }
 
     [Fact]
@@ -125,6 +195,9 @@ public sealed class EntityProjectionTests : NotebookTest
 
     private static string TextOf(ProjectedEvent change) =>
         $"{change.EntityId} {change.Number} {(change.Event is EntityErased ? "erased" : ((Jotted)change.Event).Text)}";
+
+    [PersistenceId("book-page-{id}")]
+    private sealed class Page(Knobs knobs, IServiceProvider services) : Notebook(knobs, services);
 
     private sealed class Watcher(Knobs knobs) : AtLeastOnceProjection<Notebook>
     {

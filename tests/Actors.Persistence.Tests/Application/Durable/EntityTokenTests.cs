@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using System.Text;
 using Actors.EntityRuntime;
 using Actors.Hosting.NamedTypes;
@@ -47,6 +48,37 @@ public sealed class EntityTokenTests : NotebookTest
         var ofNextRelease = AttemptOf("""{"Cents":100,"Tip":5}""", "order") with { CanonicalFingerprint = 17 };
         Assert.Equal(Outcome.TokenReused, (await SendAsync(ofNextRelease)).Outcome);
         Assert.Equal(100, await Book().Ask(new Pay(0)));
+    }
+
+    [Fact, Gate]
+    public async Task A_token_answers_only_the_context_that_has_used_it()
+    {
+        await StartAsync<Till>();
+        await PayAsync("ann");
+
+        foreach (var other in (string?[])["bob", null])
+            Assert.Equal(Outcome.TokenReused, (await Assert.ThrowsAsync<OperationFailedException>(() => PayAsync(other))).Outcome);
+        Assert.Equal(100, await PayAsync("ann"));
+
+        async Task<long> PayAsync(string? user)
+        {
+            using var context = CallerContext.Of("user", user).Enter();
+            return await Book().Ask(new Pay(100), "order");
+        }
+    }
+
+    [Fact, Gate]
+    public async Task A_request_far_over_the_limit_is_refused_without_a_copy()
+    {
+        await StartAsync<Till>();
+        await Book().Ask(new Pay(0));
+        var request = new Pay(1, Memo: new string('"', 10_000_000));
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var ask = Book().Ask(request);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1_000_000);
+        Assert.StartsWith("Pay has over 126000 bytes", (await Assert.ThrowsAsync<SerializationException>(() => ask)).Message);
     }
 
     [Fact, Gate]

@@ -15,11 +15,24 @@ public sealed class HandlerAskTests : NotebookTest
     [Theory]
     [InlineData("timer")]
     [InlineData("message")]
-    public async Task Asks_with_a_time_and_a_new_Guid_count_once_through_transient_failures(string how)
+    public async Task A_single_ask_with_a_time_and_a_new_Guid_counts_once_through_transient_failures(string how)
     {
         await StartShopAsync();
 
-        await Book().Ask(new Order(how, Runs: [[5], [5, 7], [5, 7, 5]], IsStamped: true));
+        await Book().Ask(new Order(how, Runs: [[5], [5], [5]], IsStamped: true));
+
+        Assert.Equal([5], await RepliesAsync());
+        Assert.Equal([5], await DebitsAsync());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Several_asks_with_the_same_bytes_count_once_although_each_run_adds_one(bool isParallel)
+    {
+        await StartShopAsync();
+
+        await Book().Ask(new Order("timer", Runs: [[5], [5, 7], [5, 7, 5]], IsParallel: isParallel));
 
         Assert.Equal([5, 7, 5], await RepliesAsync());
         Assert.Equal([5, 7, 5], await DebitsAsync());
@@ -40,22 +53,29 @@ public sealed class HandlerAskTests : NotebookTest
         Assert.Equal([5, 7], (await DebitsAsync()).Order());
     }
 
-    [Fact]
-    public async Task Parallel_asks_with_changing_payloads_count_once()
+    [Theory]
+    [InlineData(false, new long[] { 5, 7 }, new long[] { 7, 5 })]
+    [InlineData(true, new long[] { 5, 7 }, new long[] { 7, 5, 9 })]
+    [InlineData(false, new long[] { 5, 7 }, new long[] { 7 })]
+    [InlineData(false, new long[] { 5 }, new long[] { 7, 5 })]
+    [InlineData(true, new long[] { 5 }, new long[] { 7, 5 })]
+    public async Task Several_asks_with_changing_bytes_fail_and_none_counts_again(bool isParallel, long[] first, long[] second)
     {
         await StartShopAsync();
 
-        await Book().Ask(new Order("timer", Runs: [[5, 7], [5, 7, 9]], IsStamped: true, IsParallel: true));
+        await Book().Ask(new Order("timer", Runs: [first, second], IsStamped: true, IsParallel: isParallel));
 
-        Assert.Equal([5, 7, 9], await RepliesAsync());
-        Assert.Equal([5, 7, 9], (await DebitsAsync()).Order());
+        await BacklogHasAsync(BacklogList.Parked, 1);
+        await App.LogsAsync("a Debit to Till 'ann' differs from its earlier ones: give each of several such asks a token");
+        Assert.Empty((await Book().Ask(new ListAmounts())).Cents);
+        Assert.Equal(first, (await DebitsAsync()).Order());
     }
 
     [Fact]
     public async Task The_asks_of_a_parked_timer_do_not_count_again_when_an_operator_runs_it()
     {
         await StartShopAsync();
-        await Book().Ask(new Order("timer", Runs: [[5], [5, 7], [5, 7, 9]], IsStamped: true, Parks: true));
+        await Book().Ask(new Order("timer", Runs: [[5], [5, 7], [5, 7, 9]], Parks: true));
 
         for (var runs = 1; runs <= 2; runs++)
         {

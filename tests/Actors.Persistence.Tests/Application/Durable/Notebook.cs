@@ -32,6 +32,8 @@ internal sealed class Knobs
 
     public bool IsAway { get; set; }
 
+    public bool IsSlow { get; init; }
+
     public CallerContext? EffectContext { get; set; }
 
     public int Applied => _applied;
@@ -122,6 +124,7 @@ internal class Notebook(Knobs knobs, IServiceProvider services) : Entity<Notes, 
             case ["cancel", var name]: Cancel(name); break;
             case ["emit", var key, var steps]: Emit(new Errand(steps), key); break;
             case ["see", var text]: knobs.Seen.Enqueue(text); break;
+            case ["dawdle"] when knobs.IsSlow: await Task.Delay(100); break;
             case ["wait"]: await knobs.Go.Task; break;
             case ["doze"]: await HandleAsync(new Script("see sleeper; wait")); break;
             case ["take", var time]: knobs.Seen.Enqueue(await TakeTimeAsync(Number(time))); break;

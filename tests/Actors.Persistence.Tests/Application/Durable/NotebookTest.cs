@@ -4,6 +4,7 @@ using Actors.Hosting;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.TestKit;
+using Actors.Typed;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
@@ -19,6 +20,7 @@ public abstract class NotebookTest : IAsyncLifetime
     private protected const string Group = "persistence";
 
     private readonly TestStore _store = new();
+    private DirectoryInfo? _disk;
     private Func<string, EntityRef> _find = null!;
     private Func<IActorRef> _region = null!;
 
@@ -37,13 +39,24 @@ public abstract class NotebookTest : IAsyncLifetime
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public virtual Task DisposeAsync() => App?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+    public virtual async Task DisposeAsync()
+    {
+        await (App?.DisposeAsync() ?? default);
+        _disk?.Delete(recursive: true);
+    }
 
     private protected static void AddErrands(ActorsBuilder app) =>
         app.AddEffectHandler<Errands>("books", new() { RetryAfter = TimeSpan.FromMilliseconds(10) });
 
     private protected static void AddAbsentArchives(ActorsBuilder app) =>
         app.AddEntity<Archive>("archives", new ShardOptions { Role = "nobody" });
+
+    /// <summary>Only the node of a cluster starts without the handlers of its effects.</summary>
+    private protected void UseClusterNode()
+    {
+        _disk = Directory.CreateTempSubdirectory("actors-notebook-");
+        Node = DiaryApp.NodeSettings(0, Ports.Free(1), _disk.FullName);
+    }
 
     private protected EntityRef Book(string id = "ann") => _find(id);
 
@@ -61,6 +74,8 @@ public abstract class NotebookTest : IAsyncLifetime
                 var hocon = $"akka.actor.ask-timeout = 60 s\nakka.cluster.fast-failover.timeout = 60 s\n{Hocon}";
                 all.AddEntity<TBook>("books", shards: 2).ConfigureAkka(akka => akka.AddHocon(hocon, HoconAddMode.Prepend));
                 more?.Invoke(all);
+                if (Node is null)
+                    AddMissingHandlers(all);
             });
             builder.Services.AddSingleton(Knobs).AddScoped(_ => new MemoryStream());
             if (Node is null)
@@ -100,4 +115,19 @@ public abstract class NotebookTest : IAsyncLifetime
 
     private protected string IdInOtherGroup(string prefix) => Enumerable.Range(0, 100).Select(number => $"b{number}")
         .First(id => Journal.Count == 1 || Journal.IndexOf(prefix + id) != Journal.IndexOf("book-ann"));
+
+    private static void AddMissingHandlers(ActorsBuilder app)
+    {
+        foreach (var (name, entity) in app.Durable)
+        {
+            if (entity.Class.EffectType is { } effect && !app.EffectHandlers.Exists(handler => handler.Name == name))
+                app.EffectHandlers.Add((typeof(Unreachable<>).MakeGenericType(effect), name, Settings: null));
+        }
+    }
+
+    /// <summary>Its effects stay in the backlog.</summary>
+    private sealed class Unreachable<TEffect> : IEffectHandler<TEffect>
+    {
+        public Task HandleAsync(Effect<TEffect> effect, CancellationToken cancellation) => throw new IOException("unreachable");
+    }
 }

@@ -1,10 +1,12 @@
 using System.Net;
+using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Node;
 using Actors.Persistence.Tests.Application.Durable;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Akka.Configuration;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Persistence.Tests.Application.FrontEnds;
 
@@ -35,7 +37,22 @@ public sealed class ClientCertificateTests : FrontEndTest
 
         Assert.Equal("news", (await heard.FirstAsync()).Message?.Text);
         Assert.Equal(["a"], (await client.Get<Entities<IBook>>()["ann"].Ask(new Script("record a"))).Lines);
-        Assert.Contains("only for calls and topics", (await client.Get<IReplication>().KeyValue("any").GetAsync("key")).Error);
+        Assert.Contains("only for calls and topics", (await client.Get<IReplication>().KeyValue("any").TryGetAsync("key")).Error);
+    }
+
+    [Fact]
+    public async Task A_node_with_TLS_is_degraded_until_it_has_the_id_from_its_message()
+    {
+        var node = await StartNodeAsync(byAuthority: false);
+
+        var health = await MixedCluster.HealthAsync(node, "cluster-id");
+
+        var id = ClusterIdentity.TextOf(IHostedNode.Of(node.System).Node.Root!.Local.Identity!.Id);
+        Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.Contains($"set actors.cluster-id = {id}", health.Description);
+        var settings = NodePlan.Of(node.System).Settings!;
+        Assert.Empty(ClusterIdCheck.For(settings with { Joining = settings.Joining! with { Id = 1 } }));
+        Assert.Empty(ClusterIdCheck.For(settings with { Tls = null }));
     }
 
     [Fact]

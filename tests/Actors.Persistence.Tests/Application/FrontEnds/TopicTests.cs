@@ -26,7 +26,7 @@ public sealed class TopicTests : FrontEndTest
         DiaryApp[] all = [node, await Cluster.StartClientAsync(Declare), await Cluster.StartThinClientAsync(Declare)];
         var heard = await Task.WhenAll(all.Select(ListenAsync));
 
-        (await node.Get<IBroadcast>().Group("notes").BroadcastAsync((byte[])[3, 0, 0, 0, .. "new{}"u8])).EnsureSuccess();
+        (await node.Get<IBroadcast>().Group("notes").TryBroadcastAsync((byte[])[3, 0, 0, 0, .. "new{}"u8])).EnsureSuccess();
         foreach (var (index, app) in all.Index())
             await app.Get<Topic<Jotted>>().PublishAsync(new Jotted($"{index}"));
 
@@ -70,6 +70,22 @@ public sealed class TopicTests : FrontEndTest
         Assert.True(await slow.MoveNextAsync() && BitConverter.ToInt64(slow.Current.Span) == 2);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(799_999)]
+    public void A_client_with_a_cursor_of_another_run_gets_a_gap(long distance)
+    {
+        const long Run = 639_334_269_315_579_622;
+        var buffer = new TopicBuffer(maxBytes: 1 << 20, ListenerScheduler.OnThreadPool(), CancellationToken.None);
+        var start = TopicPage.StartOf(Run);
+        for (var position = 1; position <= 5; position++)
+            buffer.Add(start + position, new byte[1], start);
+
+        Assert.Equal([0], buffer.Read(TopicPage.StartOf(Run - distance) + 2).Payloads.Select(payload => payload.Length));
+        Assert.Equal([1, 1, 1], buffer.Read(start + 2).Payloads.Select(payload => payload.Length));
+        Assert.Equal([1, 1, 1, 1, 1], buffer.Read(after: 0).Payloads.Select(payload => payload.Length));
+    }
+
     [Fact]
     public async Task A_topic_works_on_a_test_node()
     {
@@ -91,8 +107,9 @@ public sealed class TopicTests : FrontEndTest
         Inbox consumer = null!;
         var shop = await other.StartNodeAsync(app => app.ConfigureAkka(akka => akka.WithReliableLinks(links =>
             links.AddReceiver("orders", app.NamedTypeCodec, (system, _) => (consumer = Inbox.Create(system)).Receiver))));
+        var settings = new Delivery.DeliverySettings { Level = Delivery.AckLevel.Delivered };
         var desk = await Cluster.StartNodeAsync(app => app.ConfigureAkka(akka => akka.WithReliableLinks(links =>
-            links.AddSender<Jotted>("desk", app.NamedTypeCodec, $"{shop.Cluster.SelfAddress}/user/orders"))));
+            links.AddSender<Jotted>("desk", app.NamedTypeCodec, $"{shop.Cluster.SelfAddress}/user/orders", settings))));
 
         desk.Get<IRequiredActor<Jotted>>().ActorRef.Tell(new Jotted("tea"));
 
@@ -117,7 +134,7 @@ public sealed class TopicTests : FrontEndTest
         await slowRead;
         Assert.Equal("new", await ReadAsync("slow", "new"));
 
-        (await node.Get<IBroadcast>().Group("cache").BroadcastAsync("unknown"u8.ToArray())).EnsureSuccess();
+        (await node.Get<IBroadcast>().Group("cache").TryBroadcastAsync("unknown"u8.ToArray())).EnsureSuccess();
         await Eventually.TrueAsync("all are dropped", async () => await ReadAsync("slow", "newest") == "newest");
 
         Task<string> ReadAsync(string key, string stored) => cache.GetOrCreateAsync(key, () => Task.FromResult(stored));

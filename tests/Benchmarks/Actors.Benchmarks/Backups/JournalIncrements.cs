@@ -77,7 +77,7 @@ internal sealed class JournalIncrements(IncrementOrder order, Report report, Can
         var next = Enumerable.Range(0, count).TakeWhile(_ => events.MoveNext()).Select(_ => events.Current);
         foreach (var some in next.Chunk(EventLists.BlockPlaces))
         {
-            sent.Enqueue(journal.SubmitAsync(JournalBackup.CommandOf(some)));
+            sent.Enqueue(journal.TrySubmitAsync(JournalBackup.CommandOf(some)));
             if (sent.Count == CommandsInFlight)
                 (await sent.Dequeue()).EnsureSuccess();
         }

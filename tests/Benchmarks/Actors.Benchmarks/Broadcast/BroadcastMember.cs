@@ -195,7 +195,7 @@ internal sealed class BroadcastMember : IDisposable
     private static async Task BroadcastAsync(IBroadcastGroup group, byte[] message)
     {
         // A refused message is sent again, as a user would do it.
-        while ((await group.BroadcastAsync(message)).Result is BroadcastResult.Overloaded)
+        while ((await group.TryBroadcastAsync(message)).Result is BroadcastResult.Overloaded)
             await Task.Delay(50);
     }
 

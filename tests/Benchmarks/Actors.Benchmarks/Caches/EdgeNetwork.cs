@@ -39,7 +39,7 @@ internal sealed class EdgeNetwork : IDisposable
             actors { cluster = bench, node = {{name}}, data-directory = "{{Path.Combine(folder, name)}}", http.port = {{httpPort}} }
             actors.edges { control = [n1], disk = 0 }
             actors.edges.distributions.site {
-              hosts = "127.0.0.1", origin = "http://127.0.0.1:{{originPort}}", when-cut-off = ask
+              hosts = "127.0.0.1", origin = "http://127.0.0.1:{{originPort}}", default-time = 1 d, when-cut-off = ask
               behaviors = [{ path = "/api/*", cache = off }, { path = "/private/*", signed-by = readers }, { path = "*.jpg", min-time = 1 h }]
             }
             """, .. settings]);

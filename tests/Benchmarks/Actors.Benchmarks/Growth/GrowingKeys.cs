@@ -20,16 +20,16 @@ internal sealed class GrowingKeys(ActorSystem system) : IGrowingData
 
     public IEnumerable<(string Name, int InFlight, Func<int, Task<int>> Run)> Operations =>
     [
-        ("random read", InFlight, async item => One(await _keys.GetAsync(Key(item)), read => read.Found)),
-        ("scan of 100", InFlight, async item => One(await _keys.ScanAsync(default, Key(item), limit: 100), _ => true)),
-        ("cas", InFlight, async item => One(await _keys.CompareAndSetAsync(Key(item), Value, Value), write => write.Changed)),
+        ("random read", InFlight, async item => One(await _keys.TryGetAsync(Key(item)), read => read.Found)),
+        ("scan of 100", InFlight, async item => One(await _keys.TryScanAsync(default, Key(item), limit: 100), _ => true)),
+        ("cas", InFlight, async item => One(await _keys.TryCompareAndSetAsync(Key(item), Value, Value), write => write.Changed)),
     ];
 
     public static void AddTo(ReplicationOptions options) => options.AddGroup(Group, () => new KeyValueMachine());
 
-    public async Task ReachAsync() => One(await _keys.GetAsync(Key(0), timeout: Limit), _ => true);
+    public async Task ReachAsync() => One(await _keys.TryGetAsync(Key(0), timeout: Limit), _ => true);
 
-    public async Task WriteAsync(int item) => One(await _keys.PutAsync(Key(item), Value, timeout: Limit), write => write.Changed);
+    public async Task WriteAsync(int item) => One(await _keys.TryPutAsync(Key(item), Value, timeout: Limit), write => write.Changed);
 
     private static byte[] Key(int item) => Encoding.ASCII.GetBytes($"{(ulong)item * 0x9E3779B97F4A7C15:x16}");
 

@@ -58,7 +58,8 @@ internal abstract class BulkWriter(string name) : IAsyncDisposable
             try
             {
                 using var answer = await _http.PostAsync(url, new ByteArrayContent(_body));
-                if (!answer.IsSuccessStatusCode)
+                var hasOutcomes = answer.IsSuccessStatusCode || answer.StatusCode is System.Net.HttpStatusCode.Conflict;
+                if (!hasOutcomes)
                     return All(OutcomeOf((int)answer.StatusCode));
                 var puts = JsonSerializer.Deserialize<PutOutcomes>(await answer.Content.ReadAsByteArrayAsync(), PutList.Json)!;
                 return [.. puts.Outcomes.Select(put => OutcomeOf(put.Status))];

@@ -44,26 +44,26 @@ internal sealed class ActorsLoadClient : IRecordClient
     /// <summary>As <see cref="WriteAsync"/>, under any key.</summary>
     public async Task PutAsync(byte[] key, byte[]? value = null)
     {
-        var result = await _client.PutAsync(key, value ?? _value);
+        var result = await _client.TryPutAsync(key, value ?? _value);
         if (result.Outcome is not Outcome.Ok)
             throw new InvalidDataException($"actors: {result.Outcome}: {result.Error}");
     }
 
-    public async Task<Outcome> TryPutAsync(byte[] key, byte[] value) => (await _client.PutAsync(key, value)).Outcome;
+    public async Task<Outcome> TryPutAsync(byte[] key, byte[] value) => (await _client.TryPutAsync(key, value)).Outcome;
 
     public Task ReadAsync(int key) => ReadAsync(key, ReadMode.Linearizable);
 
     /// <summary>As <see cref="ReadAsync(int)"/>, guarded as <paramref name="mode"/> says.</summary>
     public async Task ReadAsync(int key, ReadMode mode)
     {
-        var result = await _client.GetAsync(_keys[key], mode);
+        var result = await _client.TryGetAsync(_keys[key], mode);
         if (result.Outcome is not Outcome.Ok || result.Value.Length != _value.Length)
             throw new InvalidDataException($"actors: {LoadClients.Key(key)} does not hold what was written: {result.Outcome} {result.Error}");
     }
 
     public async Task<long> ReadLengthAsync(byte[] key)
     {
-        var result = await _client.GetAsync(key);
+        var result = await _client.TryGetAsync(key);
         if (result.Outcome is not Outcome.Ok)
             throw new InvalidDataException($"actors: {result.Outcome}: {result.Error}");
         return result.Value.Length;
@@ -71,7 +71,7 @@ internal sealed class ActorsLoadClient : IRecordClient
 
     public async Task ScanAsync(byte[] after, int limit)
     {
-        var page = await _client.ScanAsync(ReadOnlyMemory<byte>.Empty, after, limit);
+        var page = await _client.TryScanAsync(ReadOnlyMemory<byte>.Empty, after, limit);
         if (page.Outcome is not Outcome.Ok)
             throw new InvalidDataException($"actors: {page.Outcome}: {page.Error}");
     }

@@ -27,11 +27,13 @@ internal sealed class ActorsShards(Site site) : IShardedSystem
         _client = new ActorsLoadClient(_cluster.TargetAt([0, 1, 2], Operation.Write).Endpoints, 100, isKeyspace: true);
     }
 
-    public async Task FillAsync(string key, byte[] value) => Require(await Keys.PutAsync(System.Text.Encoding.UTF8.GetBytes(key), value));
+    public async Task FillAsync(string key, byte[] value) =>
+        Require(await Keys.TryPutAsync(System.Text.Encoding.UTF8.GetBytes(key), value));
 
-    public async Task IncrementAsync(string key) => Require(await Keys.IncrementAsync(System.Text.Encoding.UTF8.GetBytes(key)));
+    public async Task IncrementAsync(string key) => Require(await Keys.TryIncrementAsync(System.Text.Encoding.UTF8.GetBytes(key)));
 
-    public async Task<long> ReadAsync(string key) => long.TryParse((await Keys.GetAsync(key)).Value.ToText(), CultureInfo.InvariantCulture, out var number) ? number : 0;
+    public async Task<long> ReadAsync(string key) =>
+        long.TryParse((await Keys.TryGetAsync(key)).Value.ToText(), CultureInfo.InvariantCulture, out var number) ? number : 0;
 
     // The second shard then has two thirds of the places, so its upper half is the third that it got.
     public Task MoveAsync(CancellationToken cancellation)

@@ -58,7 +58,7 @@ internal sealed class AppliedGroup : IReplicatedGroup
     /// <summary>The commands that were submitted, in their order.</summary>
     public IReadOnlyList<byte[]> Commands => _commands;
 
-    public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) => Locked(() =>
+    public Task<GroupReply> TrySubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) => Locked(() =>
     {
         _commands.Add(command.ToArray());
         var draft = new EntryDraft(EntryKind.Command, _session, ++_sequence, _sequence, token, command);
@@ -68,7 +68,7 @@ internal sealed class AppliedGroup : IReplicatedGroup
     public GroupReply Operate(Operation operation) =>
         Locked(() => Reply(Append(new EntryDraft(EntryKind.Operation, _session, ++_sequence, _sequence, default, operation.Encode()))));
 
-    public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
+    public Task<GroupReply> TryQueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
         => Task.FromResult(Locked(() => Reply(IsCold ? QueryCold(query) : _applier.Query(query))));
 
     /// <summary>All nodes know a higher level of the state machine. Sessions then last for a century.</summary>

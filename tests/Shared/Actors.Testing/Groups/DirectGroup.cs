@@ -61,7 +61,7 @@ internal sealed class DirectGroup(IStateMachine? machine = null) : IReplicatedGr
 
     public GroupId Id { get; } = new("default");
 
-    public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
+    public Task<GroupReply> TrySubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
     {
         Token = token;
         var context = new TestContext(Space, Index + 1);
@@ -79,7 +79,7 @@ internal sealed class DirectGroup(IStateMachine? machine = null) : IReplicatedGr
         return Task.FromResult(reply with { Index = context.Index });
     }
 
-    public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
+    public Task<GroupReply> TryQueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
     {
         Mode = mode;
         return Task.FromResult(Answer(query, timeout, writer => _machine.Query(query.Span, Space, writer)));

@@ -115,14 +115,14 @@ internal sealed class RosterSubject : JournalSubject
         var journal = Replication.Group(PersistenceGroups.Of(System).DefaultJournal);
         var run = RunOf(number);
         var terms = new Terms(1, AdaptiveTimeout.LongestLease, Retention, []);
-        (await journal.SubmitAsync(new RosterCommand(RosterAction.Announce, run, run) { Terms = terms }.ToCommand())).EnsureSuccess();
-        var read = await journal.QueryAsync(new RosterQuery(RosterQuery.KeyOf(run), 0, 0, default).ToArray(), ReadMode.Barrier);
+        (await journal.TrySubmitAsync(new RosterCommand(RosterAction.Announce, run, run) { Terms = terms }.ToCommand())).EnsureSuccess();
+        var read = await journal.TryQueryAsync(new RosterQuery(RosterQuery.KeyOf(run), 0, 0, default).ToArray(), ReadMode.Barrier);
         var roster = Roster.Read(RosterAnswer.Read(read.EnsureSuccess().Payload)!.Roster);
         Require(roster.RowOf(run).IsEnrolled, $"{run} is not in the roster");
         if (number < Live)
             return;
         var oldest = RunOf(number - Live);
-        (await journal.SubmitAsync(new RosterCommand(RosterAction.Resign, oldest, oldest).ToCommand())).EnsureSuccess();
+        (await journal.TrySubmitAsync(new RosterCommand(RosterAction.Resign, oldest, oldest).ToCommand())).EnsureSuccess();
     }
 
     // A member of the same actor system would have to name all others.

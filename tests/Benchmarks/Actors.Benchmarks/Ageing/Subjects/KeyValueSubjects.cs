@@ -21,7 +21,7 @@ internal abstract class KeyValueSubject : Subject
         keyspace => keyspace with { Shards = 1, SplitAboveWrites = 0, ShardKeyParts = 1, Group = Shortened });
 
     // So no backup is empty, even when all items have expired.
-    protected override async Task PrepareAsync() => (await Map.PutAsync("lasting", Payload)).EnsureSuccess();
+    protected override async Task PrepareAsync() => (await Map.TryPutAsync("lasting", Payload)).EnsureSuccess();
 }
 
 internal sealed class ExpiringKeySubject : KeyValueSubject
@@ -29,7 +29,7 @@ internal sealed class ExpiringKeySubject : KeyValueSubject
     public override bool ExpiresByTime => true;
 
     protected override async Task OperateAsync(long number) =>
-        (await Map.PutExpiringAsync(Encoding.UTF8.GetBytes($"{number}"), Payload, Retention)).EnsureSuccess();
+        (await Map.TryPutExpiringAsync(Encoding.UTF8.GetBytes($"{number}"), Payload, Retention)).EnsureSuccess();
 }
 
 /// <summary>Each operation replaces a key, and gets that change from a new watch. The history for watches turns over too.</summary>
@@ -40,7 +40,7 @@ internal sealed class WatchSubject : KeyValueSubject
     protected override async Task OperateAsync(long number)
     {
         var key = $"{number % Live}/key";
-        var put = (await Map.PutAsync(key, Payload)).EnsureSuccess();
+        var put = (await Map.TryPutAsync(key, Payload)).EnsureSuccess();
         var change = await Map.WatchAsync(key, after: put.Revision - 1).FirstAsync(change => !change.IsPosition);
         Require(change.Revision == put.Revision, $"a watch has shown revision {change.Revision} in place of {put.Revision}");
     }
@@ -57,7 +57,7 @@ internal sealed class BackupSubject : KeyValueSubject
 
     protected override async Task OperateAsync(long number)
     {
-        (await Map.PutAsync($"{number % 10}", Payload)).EnsureSuccess();
+        (await Map.TryPutAsync($"{number % 10}", Payload)).EnsureSuccess();
         var admin = System.GetClusterAdmin();
         var backup = await admin.BackupAsync(admin.Backups!, new BackupOptions { Keep = Retention });
         Require(backup.Warnings.Count == 0, string.Join("; ", backup.Warnings));
@@ -98,9 +98,9 @@ internal sealed class IncrementSubject : KeyValueSubject
 
     protected override async Task OperateAsync(long number)
     {
-        (await Map.PutAsync($"{number}", Payload)).EnsureSuccess();
+        (await Map.TryPutAsync($"{number}", Payload)).EnsureSuccess();
         if (number >= Live)
-            (await Map.DeleteAsync($"{number - Live}")).EnsureSuccess();
+            (await Map.TryDeleteAsync($"{number - Live}")).EnsureSuccess();
     }
 }
 
@@ -124,7 +124,7 @@ internal sealed class SessionSubject : Subject
             GroupClient.Props(group, [.. node.Settings.Nodes.Keys], default, node.Peers, SystemClock.Instance, new ClientSettings()));
         var map = new KeyValueClient(new GroupHandle(group, client.Tell, client.Tell));
         var time = Stopwatch.StartNew();
-        var put = await map.PutAsync($"{number % 100}", Payload);
+        var put = await map.TryPutAsync($"{number % 100}", Payload);
         System.Stop(client);
 
         // On a busy machine, such a short session may expire before its write. A client that has sent the write twice cannot know that.

@@ -50,7 +50,7 @@ internal sealed class BroadcastLogSubject : Subject
     });
 
     protected override async Task OperateAsync(long number) =>
-        (await System.GetBroadcast().Group(Part).BroadcastAsync(Payload)).EnsureSuccess();
+        (await System.GetBroadcast().Group(Part).TryBroadcastAsync(Payload)).EnsureSuccess();
 }
 
 /// <summary>Each operation invalidates a path in the control group of a CDN, and asks for it as an edge does.</summary>

@@ -1,4 +1,4 @@
-namespace Actors.Persistence;
+namespace Actors.Replication.Operations;
 
 /// <summary>What a call knows of its failure, beyond the type of the exception.</summary>
 internal enum FailureMark

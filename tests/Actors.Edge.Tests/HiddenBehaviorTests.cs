@@ -123,29 +123,36 @@ public sealed class HiddenBehaviorTests
     }
 
     [Theory]
-    [InlineData("cache = on", "signed-by = readers", "signed-by")]
-    [InlineData("signed-by = all-users", "signed-by = readers", "signed-by")]
-    [InlineData("cache = on", "https-only = on", "https-only")]
-    [InlineData("allow-addresses = \"10.0.0.0/7\"", Office, "allow-addresses")]
-    [InlineData(Office, "deny-addresses = \"10.6.6.6\"", "deny-addresses")]
-    [InlineData("rate-limit = 1 per second", "rate-limit = 9 per hour", "rate-limit")]
-    [InlineData("signed-by = readers", "signed-by = readers", null)]
-    [InlineData("allow-addresses = \"10.1.0.0/16\"", Office, null)]
-    [InlineData("allow-addresses = none", "signed-by = readers", null)]
-    [InlineData(Office, "deny-addresses = \"192.0.2.1\"", null)]
-    [InlineData("rate-limit = 9 per hour", "rate-limit = 1 per second", null)]
-    [InlineData("preset = application", "preset = static", null)]
-    public void A_partial_overlap_gets_a_warning_with_an_open_URL_if_the_earlier_behavior_is_weaker(string first, string guard, string? key)
+    [InlineData("cache = on", "signed-by = readers", true)]
+    [InlineData("signed-by = all-users", "signed-by = readers", true)]
+    [InlineData("cache = on", "https-only = on", true)]
+    [InlineData("allow-addresses = \"10.0.0.0/7\"", Office, true)]
+    [InlineData(Office, "deny-addresses = \"10.6.6.6\"", true)]
+    [InlineData("rate-limit = 1 per second", "rate-limit = 9 per hour", true)]
+    [InlineData("signed-by = readers", "signed-by = readers", false)]
+    [InlineData("allow-addresses = \"10.1.0.0/16\"", Office, false)]
+    [InlineData("allow-addresses = none", "signed-by = readers", false)]
+    [InlineData(Office, "deny-addresses = \"192.0.2.1\"", false)]
+    [InlineData("rate-limit = 9 per hour", "rate-limit = 1 per second", false)]
+    [InlineData("preset = application", "preset = static", false)]
+    public void A_guard_acts_on_the_paths_that_it_shares_with_a_weaker_behavior_before_it(string first, string guard, bool acts)
     {
-        var lines = Warnings($$"""{ path = "*.pdf", {{first}} }, { path = "/private/*", {{guard}} }""");
-        Assert.Equal(key is null ? [] : [$"{key} of /private/* does not act on /private/.pdf"], lines.Select(line => line.Split(',')[0]));
+        var shadowing = ShadowingOf($$"""{ path = "*.pdf", {{first}} }, { path = "/private/*", {{guard}} }""");
+        Assert.Equal(acts ? [1] : [], shadowing.Hidden.Select(hidden => hidden.Position));
+        Assert.Empty(shadowing.Warnings);
     }
 
     [Fact]
-    public void A_behavior_for_the_overlap_ends_the_warning() =>
-        Assert.Empty(Warnings("""{ path = "/private/*.pdf" }, { path = "*.pdf" }, { path = "/private/*", signed-by = readers }"""));
+    public void A_private_path_stays_private_behind_a_pattern_for_its_extension()
+    {
+        using var network = new TestNetwork("""
+            behaviors = [{ path = "/private/open.pdf" }, { path = "*.pdf" }, { path = "/private/*", signed-by = readers }]
+            """);
+        string[] targets = ["/private/a.pdf", "/Private/a.pdf", "/private/open.pdf", "/a.pdf"];
+        Assert.Equal(["403", "403", "old", "old"], targets.Select(target => network.Get("e1", target)));
+    }
 
-    private static IReadOnlyList<string> Warnings(string behaviors) => Distribution
+    private static Shadowing ShadowingOf(string behaviors) => Distribution
         .Read(SettingsDocument.Parse($"origin = \"http://first\", behaviors = [{behaviors}]").ToJsonString(), TestNetwork.Settings)
-        .Shadowing.Warnings;
+        .Shadowing;
 }

@@ -47,6 +47,17 @@ public sealed class MethodTests
         Assert.Equal(status, (int)network.Send("e1", method, "/a").StatusCode);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("preset = application")]
+    public async Task A_single_edge_refuses_TRACE_which_would_show_the_headers_for_the_origin(string settings)
+    {
+        await using var edge = await TestEdge.StartAsync(settings);
+        using var traced = await edge.SendAsync("TRACE", "/a", content: null);
+        Assert.Equal(HttpStatusCode.MethodNotAllowed, traced.StatusCode);
+        Assert.Empty(edge.Asked);
+    }
+
     [Theory, Gate]
     [InlineData(HttpRequestError.ConnectionError, "Accept: */*", "200 first second")]
     [InlineData(HttpRequestError.NameResolutionError, "Accept: */*", "200 first second")]

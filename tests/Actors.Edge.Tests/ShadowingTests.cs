@@ -1,5 +1,4 @@
 using System.IO.Enumeration;
-using System.Text.RegularExpressions;
 using Actors.Edge.Serving;
 using Actors.Edge.Settings;
 using CsCheck;
@@ -30,27 +29,23 @@ public sealed class ShadowingTests
     }
 
     [Fact]
-    public void Each_path_of_a_guard_is_closed_or_an_exception_unless_a_warning_names_an_open_one()
+    public void Each_path_of_a_guard_is_closed_unless_a_narrower_pattern_before_it_takes_the_path()
     {
-        var seen = new HashSet<(bool IsHidden, bool HasGap)>();
+        var seen = new HashSet<(bool IsHidden, bool Overlaps)>();
         Gen.Select(Pattern.Array[1, 3], Pattern).Sample((earlier, guarded) =>
         {
             var (site, own) = (SiteOf(earlier, guarded), Fitting(guarded));
-            var isHidden = own.IsSubsetOf(earlier.SelectMany(Fitting));
             var exceptions = earlier.Select(Fitting).Where(own.IsProperSupersetOf).SelectMany(paths => paths).ToHashSet();
             if (exceptions.SetEquals(own))
                 exceptions.Clear();
             var closed = Paths.Where(path => IsClosed(site, path)).ToHashSet();
-            var example = $"{string.Join(' ', earlier)} before {guarded}";
-            Assert.True(closed.SetEquals(own.Except(isHidden ? exceptions : earlier.SelectMany(Fitting))), example);
+            Assert.True(closed.SetEquals(own.Except(exceptions)), $"{string.Join(' ', earlier)} before {guarded}");
 
-            var gap = own.Except(closed).Except(exceptions).ToList();
-            var named = Regex.Match(string.Join('\n', site.Settings.Shadowing.Warnings), @"does not act on (\S+),").Groups[1];
-            Assert.True(named.Success ? gap.Contains(named.Value) : gap.Count == 0, example);
-            seen.Add((isHidden, named.Success));
+            var taken = earlier.SelectMany(Fitting).ToHashSet();
+            seen.Add((own.IsSubsetOf(taken), closed.Overlaps(taken)));
         }, iter: 300);
 
-        Assert.Equal([(false, false), (false, true), (true, false)], seen.Order());
+        Assert.Equal([(false, false), (false, true), (true, true)], seen.Order());
     }
 
     [Fact]

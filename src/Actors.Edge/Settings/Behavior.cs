@@ -58,9 +58,6 @@ internal sealed record Behavior
     /// <summary>Null for <c>all</c>.</summary>
     public required IReadOnlyList<string>? Methods { get; init; }
 
-    /// <summary>In a network, <c>all</c> leaves out <c>TRACE</c>, because it would show the <c>origin-headers</c>.</summary>
-    public required bool AllowsTrace { get; init; }
-
     /// <summary>Null if each viewer may ask, at any rate.</summary>
     public required ViewerLimits? Limits { get; init; }
 
@@ -132,9 +129,8 @@ internal sealed record Behavior
     public bool IsBypassedBy(IEnumerable<string> cookies) =>
         BypassCookies is { } names && cookies.Any(cookie => names.Passes(cookie.Split('=', 2)[0].Trim()));
 
-    /// <summary>No setting allows a tunnel.</summary>
-    public bool Allows(string method) =>
-        Methods?.Contains(method) ?? (!HttpMethods.IsConnect(method) && (AllowsTrace || !HttpMethods.IsTrace(method)));
+    /// <summary>No setting allows a tunnel, or <c>TRACE</c>, which would show the <c>origin-headers</c>.</summary>
+    public bool Allows(string method) => Methods?.Contains(method) ?? !(HttpMethods.IsConnect(method) || HttpMethods.IsTrace(method));
 
     /// <param name="own">The block of the pattern.</param>
     /// <param name="usual">The block of the distribution, for the settings that <paramref name="own"/> lacks.</param>
@@ -166,7 +162,6 @@ internal sealed record Behavior
             Budgets = [.. Budget("budget", origins), .. Budget("second-budget", second)],
             Limits = ViewerLimits.Read(Of),
             BypassCookies = IsSet("bypass-cookies") ? ReadBypassCookies(Of("bypass-cookies"), "bypass-cookies") : null,
-            AllowsTrace = isSingle,
             StickyCookie = StickyCookie.Read(Of(StickyCookie.Key)),
             Methods = (isSingle || Of("methods").Has("methods")) && Some("methods") is null ? null
                 : Among("methods", UsualMethods, UsualMethods[..2]) is var methods && methods.Contains("GET") ? [.. methods.Union(["HEAD"])]

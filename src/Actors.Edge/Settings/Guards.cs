@@ -21,13 +21,13 @@ internal sealed record Guards(
         own.Has("cache") && !behavior.Cache.IsCached,
         own.Has("bypass-cookies") && behavior.BypassCookies is not null);
 
-    /// <summary>The first setting here that keeps out a viewer whom <paramref name="other"/> lets in. Null if there is none.</summary>
-    public string? MissingIn(Behavior other)
+    /// <summary>True when these guards keep out a viewer whom <paramref name="other"/> lets in.</summary>
+    public bool KeepOutMoreThan(Behavior other)
     {
         if (other.Limits is { IsClosed: true })
-            return null;
-        if (SignedBy is not null && other.SignedBy != SignedBy)
-            return "signed-by";
-        return IsHttpsOnly && !other.IsHttpsOnly ? "https-only" : Limits?.MissingIn(other.Limits);
+            return false;
+        var lacksSignature = SignedBy is not null && other.SignedBy != SignedBy;
+        var lacksHttps = IsHttpsOnly && !other.IsHttpsOnly;
+        return lacksSignature || lacksHttps || Limits?.KeepOutMoreThan(other.Limits) is true;
     }
 }

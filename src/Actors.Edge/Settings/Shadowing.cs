@@ -1,6 +1,6 @@
 namespace Actors.Edge.Settings;
 
-/// <summary>A behavior with guards that is never the first to fit a path.</summary>
+/// <summary>A behavior whose guards also act on paths that an earlier one takes.</summary>
 /// <param name="Position">Among the behaviors.</param>
 /// <param name="Exceptions">The positions of the narrower behaviors before it. Its guards leave their paths alone.</param>
 internal sealed record HiddenBehavior(int Position, int[] Exceptions);
@@ -25,22 +25,19 @@ internal sealed class Shadowing
         _globs = [.. behaviors.SkipLast(1).Select(behavior => new Glob(behavior.Cache.Pattern))];
         var guarded = Enumerable.Range(0, _globs.Length).Count(HasGuards);
         _stepsForGuards = MinSteps + (SharedSteps / Math.Max(1, guarded));
-        var visible = new List<int>();
         foreach (var position in Enumerable.Range(0, _globs.Length).Where(position => EarlierOverlaps(position).Any()))
         {
             var search = CreateSearch(position);
             if (search.Find(_globs[position], Glob.All, _globs.Take(position)) is null)
                 AddHidden(position, isProven: !search.IsExhausted);
             else
-                visible.Add(position);
+                AddPartlyHidden(position);
         }
-
-        _warnings.InsertRange(0, visible.Select(OpenPathWarning).OfType<string>());
     }
 
     public IReadOnlyList<HiddenBehavior> Hidden => _hidden;
 
-    /// <summary>At most one line for each behavior. Those about open paths come first.</summary>
+    /// <summary>At most one line for each behavior.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>Each behavior has its own budget, so that an intricate pattern does not use up that of the others.</summary>
@@ -76,37 +73,25 @@ internal sealed class Shadowing
         }
         else if (hasGuards)
         {
-            _warnings.Add(Undecided(position, "its guards act on their paths too"));
+            _warnings.Add(Undecided(position));
         }
     }
 
-    private string? OpenPathWarning(int position)
+    /// <summary>An earlier behavior that shares some paths must not let in a viewer whom this one keeps out.</summary>
+    private void AddPartlyHidden(int position)
     {
-        var (search, guards) = (CreateSearch(position), _behaviors[position].OwnGuards);
-        var weaker = EarlierOverlaps(position).Where(earlier => guards.MissingIn(_behaviors[earlier]) is not null).ToList();
+        var guards = _behaviors[position].OwnGuards;
+        var weaker = EarlierOverlaps(position).Where(earlier => guards.KeepOutMoreThan(_behaviors[earlier])).ToList();
         if (weaker.Count == 0)
-            return null;
+            return;
+        var search = CreateSearch(position);
         var exceptions = NarrowerBefore(position, search);
-        var guardedAnyway = _hidden.Select(hidden => hidden.Position).Where(hidden => guards.MissingIn(ActingPartOf(hidden)) is null);
-        Glob[] intended = [.. exceptions.Concat(guardedAnyway).Select(other => _globs[other])];
-        foreach (var earlier in weaker.Except(exceptions))
-        {
-            if (search.Find(_globs[position], _globs[earlier], _globs.Take(earlier).Concat(intended)) is { } open)
-            {
-                return $"{guards.MissingIn(_behaviors[earlier])} of {PathAt(position)} does not act on {open}, because {PathAt(earlier)} "
-                    + $"stands before it: put {PathAt(position)} first, or begin with a behavior for the paths that fit both";
-            }
-        }
-
-        return search.IsExhausted ? Undecided(position, "some of its paths may be open") : null;
+        if (weaker.Except(exceptions).Any())
+            _hidden.Add(new HiddenBehavior(position, exceptions));
+        if (search.IsExhausted)
+            _warnings.Add(Undecided(position));
     }
 
-    private Behavior ActingPartOf(int hidden)
-    {
-        var own = _behaviors[hidden].OwnGuards;
-        return _behaviors[hidden] with { Limits = own.Limits, SignedBy = own.SignedBy, IsHttpsOnly = own.IsHttpsOnly };
-    }
-
-    private string Undecided(int position, string result) =>
-        $"path = {PathAt(position)} takes too long to compare with the patterns before it, so {result}: move it up, or use fewer * and ?";
+    private string Undecided(int position) => $"path = {PathAt(position)} takes too long to compare with the patterns before it, "
+        + "so its guards act on their paths too: move it up, or use fewer * and ?";
 }

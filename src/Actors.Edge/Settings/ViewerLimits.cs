@@ -39,18 +39,18 @@ internal sealed record ViewerLimits(AddressList? Allowed, AddressList? Denied, R
     public IEnumerable<IPNetwork> AllowedAmong(AddressList others) =>
         Allowed?.Intersect(others).Where(network => Denied?.Covers(network) == false) ?? [];
 
-    /// <summary>The first setting that is stricter here than in <paramref name="other"/>. Null if there is none.</summary>
-    public string? MissingIn(ViewerLimits? other)
+    /// <summary>True when one of these limits is stricter than in <paramref name="other"/>.</summary>
+    public bool KeepOutMoreThan(ViewerLimits? other)
     {
         if (Allowed is not null && other?.Allowed?.Networks.All(Allowed.Covers) != true)
-            return Allow;
+            return true;
         if (Denied is null)
-            return Deny;
+            return true;
         var mustBeDenied = other?.Allowed?.Intersect(Denied) ?? Denied.Networks;
         if (mustBeDenied.Any(network => other?.Denied?.Covers(network) != true))
-            return Deny;
+            return true;
         var keepsRate = Rate is null || other?.Rate?.PerSecond <= Rate.PerSecond;
-        return keepsRate ? null : RateLimit.Key;
+        return !keepsRate;
     }
 }
 

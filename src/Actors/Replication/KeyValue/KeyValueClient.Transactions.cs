@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Actors.Replication.Operations;
 using Actors.Storage;
 
 namespace Actors.Replication.KeyValue;
@@ -12,6 +13,12 @@ internal interface IHasShardKeys
 
 public sealed partial class KeyValueClient
 {
+    /// <inheritdoc cref="TryCommitAsync"/>
+    /// <exception cref="OperationFailedException">The request has failed.</exception>
+    public async Task<TransactionCommit> CommitAsync(
+        KeyValueTransaction transaction, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+        new(await TryCommitAsync(transaction, token, timeout).ConfigureAwait(false));
+
     /// <summary>Applies all changes of a transaction if all its conditions hold, and otherwise none.</summary>
     /// <param name="transaction">In a keyspace, all its keys must have the same shard key.</param>
     /// <param name="token">An idempotency token; see <see cref="IReplicatedGroup.TrySubmitAsync"/>.</param>
@@ -25,6 +32,13 @@ public sealed partial class KeyValueClient
         return KeyValueResult.From(reply, Outcome.Unknown, TransactionCodec.Failure, TransactionCodec.ReadReply);
     }
 
+    /// <inheritdoc cref="TryPutExpiringAsync"/>
+    /// <exception cref="OperationFailedException">The request has failed.</exception>
+    public async Task<KeyWrite> PutExpiringAsync(
+        ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, TimeSpan timeToLive, Precondition condition = default,
+        ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+        new(await TryPutExpiringAsync(key, value, timeToLive, condition, token, timeout).ConfigureAwait(false));
+
     /// <summary>Like <see cref="TryPutAsync"/>. The key is deleted after <paramref name="timeToLive"/>, and never before.</summary>
     /// <remarks>While a group has keys that expire, each write to it also reads the old value.</remarks>
     public async Task<WriteResult> TryPutExpiringAsync(
@@ -37,6 +51,12 @@ public sealed partial class KeyValueClient
         return new WriteResult(await TryCommitAsync(put, token, timeout).ConfigureAwait(false));
     }
 
+    /// <inheritdoc cref="TryGetWithExpiryAsync"/>
+    /// <exception cref="OperationFailedException">The request has failed.</exception>
+    public async Task<KeyRead> GetWithExpiryAsync(
+        ReadOnlyMemory<byte> key, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
+        new(await TryGetWithExpiryAsync(key, mode, timeout).ConfigureAwait(false));
+
     /// <summary>Like <see cref="TryGetAsync"/>, with <see cref="GetResult.ExpiresAt"/>. It uses no near copy.</summary>
     /// <inheritdoc cref="TryGetAsync"/>
     public async Task<GetResult> TryGetWithExpiryAsync(
@@ -45,6 +65,11 @@ public sealed partial class KeyValueClient
         var reply = await QueryAsync(new() { Op = KeyValueOp.GetWithExpiry, Key = key.Span }, mode, timeout).ConfigureAwait(false);
         return KeyValueResult.From(reply, Outcome.Failed, r => new GetResult(r), KeyValueCodec.ReadGetReply);
     }
+
+    /// <inheritdoc cref="TryDeletePrefixAsync"/>
+    /// <exception cref="OperationFailedException">The request has failed.</exception>
+    public async Task<long> DeletePrefixAsync(ReadOnlyMemory<byte> prefix, CancellationToken cancellation = default) =>
+        (await TryDeletePrefixAsync(prefix, cancellation).ConfigureAwait(false)).EnsureSuccess().Deleted;
 
     /// <summary>Deletes the keys that begin with a prefix, page by page. A key that is written meanwhile may stay.</summary>
     /// <remarks>After a failure, some of the keys may be deleted. Call it again for the others.</remarks>

@@ -15,6 +15,13 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
 {
     private readonly IReplicatedGroup _group = group ?? throw new ArgumentNullException(nameof(group));
 
+    /// <inheritdoc cref="TryPutAsync"/>
+    /// <exception cref="OperationFailedException">The request has failed.</exception>
+    public async Task<KeyWrite> PutAsync(
+        ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, Precondition condition = default, ReadOnlyMemory<byte> token = default,
+        TimeSpan? timeout = null) =>
+        new(await TryPutAsync(key, value, condition, token, timeout).ConfigureAwait(false));
+
     /// <summary>Sets a key to a value.</summary>
     /// <param name="key">1 to 1024 bytes.</param>
     /// <param name="value">0 to 65,536 bytes.</param>
@@ -25,10 +32,23 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
         ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, Precondition condition = default, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
         Written(await SubmitAsync(new KeyValueCommand { Op = KeyValueOp.Put, Key = key.Span, Condition = condition, Value = value.Span }, token, timeout).ConfigureAwait(false));
 
+    /// <inheritdoc cref="TryDeleteAsync"/>
+    /// <exception cref="OperationFailedException">The request has failed.</exception>
+    public async Task<KeyWrite> DeleteAsync(
+        ReadOnlyMemory<byte> key, Precondition condition = default, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+        new(await TryDeleteAsync(key, condition, token, timeout).ConfigureAwait(false));
+
     /// <summary>Removes a key. A missing key is not an error: the result then says that nothing changed.</summary>
     /// <inheritdoc cref="TryPutAsync"/>
     public async Task<WriteResult> TryDeleteAsync(ReadOnlyMemory<byte> key, Precondition condition = default, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
         Written(await SubmitAsync(new KeyValueCommand { Op = KeyValueOp.Delete, Key = key.Span, Condition = condition }, token, timeout).ConfigureAwait(false));
+
+    /// <inheritdoc cref="TryCompareAndSetAsync"/>
+    /// <exception cref="OperationFailedException">The request has failed.</exception>
+    public async Task<KeyWrite> CompareAndSetAsync(
+        ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> expected, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> token = default,
+        TimeSpan? timeout = null) =>
+        new(await TryCompareAndSetAsync(key, expected, value, token, timeout).ConfigureAwait(false));
 
     /// <summary>Sets a key to <paramref name="value"/> if its present value is <paramref name="expected"/>.</summary>
     /// <param name="key">1 to 1024 bytes. A missing key has no value: use <see cref="TryPutAsync"/> with <see cref="Precondition.IfMissing"/>.</param>
@@ -39,6 +59,12 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
     public async Task<WriteResult> TryCompareAndSetAsync(
         ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> expected, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
         Written(await SubmitAsync(new KeyValueCommand { Op = KeyValueOp.CompareAndSet, Key = key.Span, Expected = expected.Span, Value = value.Span }, token, timeout).ConfigureAwait(false));
+
+    /// <inheritdoc cref="TryIncrementAsync"/>
+    /// <exception cref="OperationFailedException">The request has failed.</exception>
+    public async Task<KeyIncrement> IncrementAsync(
+        ReadOnlyMemory<byte> key, long delta = 1, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+        new(await TryIncrementAsync(key, delta, token, timeout).ConfigureAwait(false));
 
     /// <summary>Adds <paramref name="delta"/> to the value, which must be a decimal number. A missing key counts as 0.</summary>
     /// <remarks>Ends as <see cref="Outcome.Failed"/> when the value is not a signed 64-bit number or the sum would not be one.</remarks>
@@ -52,6 +78,11 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
         return KeyValueResult.From(reply, Outcome.Unknown, r => new IncrementResult(r), KeyValueCodec.ReadIncrementReply);
     }
 
+    /// <inheritdoc cref="TryGetAsync"/>
+    /// <exception cref="OperationFailedException">The request has failed.</exception>
+    public async Task<KeyRead> GetAsync(ReadOnlyMemory<byte> key, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
+        new(await TryGetAsync(key, mode, timeout).ConfigureAwait(false));
+
     /// <summary>Reads a key.</summary>
     /// <param name="key">1 to 1024 bytes.</param>
     /// <param name="mode">How fresh the answer must be; linearizable by default.</param>
@@ -61,6 +92,12 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
         var reply = await QueryAsync(new KeyValueQuery { Op = KeyValueOp.Get, Key = key.Span }, mode, timeout).ConfigureAwait(false);
         return KeyValueResult.From(reply, Outcome.Failed, r => new GetResult(r), KeyValueCodec.ReadGetReply);
     }
+
+    /// <inheritdoc cref="TryGetRecentAsync"/>
+    /// <exception cref="OperationFailedException">The request has failed.</exception>
+    public async Task<KeyRead> GetRecentAsync(
+        ReadOnlyMemory<byte> key, ReadMode mode, long atLeast = 0, TimeSpan? maxAge = null, TimeSpan? timeout = null) =>
+        new(await TryGetRecentAsync(key, mode, atLeast, maxAge, timeout).ConfigureAwait(false));
 
     /// <summary>Reads a key from a near replica or copy. When that answer is too old, a linearizable read follows, which fails while the group cannot be reached.</summary>
     /// <param name="key">1 to 1024 bytes.</param>
@@ -90,6 +127,13 @@ public sealed partial class KeyValueClient(IReplicatedGroup group)
 
         bool LacksRevision(GetResult result) => result.Outcome is Outcome.Ok && result.Index < atLeast;
     }
+
+    /// <inheritdoc cref="TryScanAsync"/>
+    /// <exception cref="OperationFailedException">The request has failed.</exception>
+    public async Task<KeyPage> ScanAsync(
+        ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after = default, int limit = KeyValueLimits.MaxPageEntries, bool keysOnly = false,
+        ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
+        new(await TryScanAsync(prefix, after, limit, keysOnly, mode, timeout).ConfigureAwait(false));
 
     /// <summary>Reads one page of the keys that begin with <paramref name="prefix"/>, in ascending order.</summary>
     /// <remarks>

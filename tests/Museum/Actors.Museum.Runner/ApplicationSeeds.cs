@@ -9,11 +9,13 @@ internal static class ApplicationSeeds
 {
     public const string Protocol = "application";
 
+    private const string AnyScenario = "any";
+
     private static readonly StrongBox<string?> Mistake = new();
 
     public static async Task<Finding> SearchAsync(Job job)
     {
-        var options = new SimulateOptions { Arguments = [ApplicationSwarm.Shape, job.Mistake ?? "none"] };
+        var options = new SimulateOptions { Arguments = [ApplicationSwarm.Shape, job.Scenario ?? AnyScenario, job.Mistake ?? "none"] };
         var swarm = SeedJob.Of(typeof(ApplicationSwarm).Assembly, RunAsync, options);
         for (var seed = (int)job.From; seed <= job.To; seed++)
         {
@@ -31,6 +33,9 @@ internal static class ApplicationSeeds
     {
         Mistake.Value = cluster.Arguments[^1];
         AppContext.SetData(Job.SwitchName, Mistake);
-        return ApplicationSwarm.RunAsync(cluster);
+
+        // Seed 0 warms the process up, so it always runs.
+        var scenario = cluster.Seed == 0 ? AnyScenario : cluster.Arguments[^2];
+        return ApplicationSwarm.RunAsync(cluster, scenario is AnyScenario ? null : Enum.Parse<Scenario>(scenario));
     }
 }

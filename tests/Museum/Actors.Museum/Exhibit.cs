@@ -11,6 +11,9 @@ internal sealed record Edit(string Old, string New);
 /// <param name="Edits">The changes that put the mistake into the source.</param>
 internal sealed record Exhibit(string Name, string Mistake, string SeenIn, string Protocol, IReadOnlyList<Edit> Edits)
 {
+    /// <summary>The scenario of the swarm <c>application</c> that shows the mistake. Null when any may.</summary>
+    public string? Scenario { get; init; }
+
     /// <summary>All mistakes in a folder, sorted by name.</summary>
     public static List<Exhibit> In(string folder)
         => [.. Directory.EnumerateFiles(folder, "*.txt").Order(StringComparer.Ordinal).Select(Read)];
@@ -37,7 +40,10 @@ internal sealed record Exhibit(string Name, string Mistake, string SeenIn, strin
         if (!fields.TryGetValue("Mistake", out var mistake) || parts.Length == 1)
             throw new FormatException($"{name}: a mistake needs a line 'Mistake: ' and a line '--- old'");
         var (seenIn, protocol) = (fields.GetValueOrDefault("Seen in", ""), fields.GetValueOrDefault("Protocol", "primary-backup"));
-        return new Exhibit(name, mistake, seenIn, protocol, [.. parts.Skip(1).Select(EditOf)]);
+        return new Exhibit(name, mistake, seenIn, protocol, [.. parts.Skip(1).Select(EditOf)])
+        {
+            Scenario = fields.GetValueOrDefault("Scenario"),
+        };
 
         Edit EditOf(string part) => part.Split("\n--- new") is [var old, var wrong] && !string.IsNullOrWhiteSpace(old)
             ? new Edit(old.Trim(), wrong.Trim())

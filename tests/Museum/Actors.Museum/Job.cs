@@ -2,7 +2,8 @@ namespace Actors.Museum;
 
 /// <summary>Asks the runner to run seeds until a property does not hold.</summary>
 /// <param name="Mistake">The name of the mistake to switch on. Null for none.</param>
-internal sealed record Job(string? Mistake, string Protocol, long From, long To)
+/// <param name="Scenario">For the protocol <c>application</c>, the only scenario whose seeds run. Null for all.</param>
+internal sealed record Job(string? Mistake, string Protocol, long From, long To, string? Scenario = null)
 {
     /// <summary>The key in <see cref="AppContext"/> of a box with the name of the mistake that is switched on.</summary>
     public const string SwitchName = "Actors.Museum.Mistake";

@@ -46,6 +46,6 @@ internal sealed class Search(IReadOnlyDictionary<string, long> recorded, long se
             output.WriteLine($"{exhibit.Name}: the recorded seed {seed} no longer finds it; searching the seeds 1 to {seeds}");
         }
 
-        return await run(new Job(exhibit.Name, exhibit.Protocol, 1, seeds));
+        return await run(new Job(exhibit.Name, exhibit.Protocol, 1, seeds, exhibit.Scenario));
     }
 }

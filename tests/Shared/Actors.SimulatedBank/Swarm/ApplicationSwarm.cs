@@ -7,6 +7,19 @@ using Akka.Hosting;
 
 namespace Actors.SimulatedBank;
 
+/// <summary>What a seed of the swarm does beside its random faults.</summary>
+public enum Scenario
+{
+    /// <summary>The only fault is a rolling restart. The nodes may change too.</summary>
+    OrderlyStops,
+    Releases,
+    ChangingNodes,
+    InterruptedJoin,
+    FailingFrontEnd,
+    InterruptedMessages,
+    IsolatedReads,
+}
+
 /// <summary>The swarm <c>application</c>: entities, projections and a topic on up to five changing members and a thin client.</summary>
 public sealed class ApplicationSwarm
 {
@@ -20,6 +33,8 @@ public sealed class ApplicationSwarm
     private static readonly string[] Ids = ["a", "b", "c", "d", "e", "f"];
     private static readonly string[] QuietIds = ["quiet-1", "quiet-2", "quiet-3"];
 
+    private static readonly Scenario[] Scenarios = [.. Enum.GetValues<Scenario>(), Scenario.OrderlyStops, Scenario.Releases];
+
     private readonly SimulatedCluster _cluster;
     private readonly Witness _witness;
     private readonly Customers _customers;
@@ -27,7 +42,7 @@ public sealed class ApplicationSwarm
     private readonly ProfileUsers _profileUsers;
     private readonly Releases? _releases;
     private readonly Random _random;
-    private readonly bool _isOrderly;
+    private readonly Scenario _scenario;
     private readonly bool _isMixed;
     private SimulatedNode _frontEnd = null!;
     private int _numbers;
@@ -40,9 +55,9 @@ public sealed class ApplicationSwarm
         _random = cluster.Random;
         _shoppers = new Shoppers(_random, _witness);
         _profileUsers = new ProfileUsers(cluster, _witness);
-        _isOrderly = _random.Next(5) == 0;
+        _scenario = _random.GetItems(Scenarios, 1)[0];
         _isMixed = _random.Next(4) == 0;
-        _releases = !_isOrderly && _random.Next(3) == 0 ? new Releases(cluster, _witness) : null;
+        _releases = _scenario is Scenario.Releases ? new Releases(cluster, _witness) : null;
         var journals = $"akka.persistence.journal.replicated.groups = {_random.Next(1, 3)}";
         cluster.ConfigureServices = services =>
         {
@@ -55,16 +70,23 @@ public sealed class ApplicationSwarm
             declared.ConfigureAkka(akka => akka.AddHocon(journals, HoconAddMode.Prepend));
             services.AddSingleton(_witness).AddSingleton<ILoggerProvider, InvariantWatch>();
         };
-        cluster.FaultKinds = _isOrderly
+        cluster.FaultKinds = IsOrderly
             ? [FaultKind.RollingRestart]
             : [.. cluster.FaultKinds, FaultKind.Partition, FaultKind.DiskStall, FaultKind.BlockedPool];
     }
 
     private SimulatedNode[] Processes => [.. _cluster.Nodes, _frontEnd];
 
-    public static async Task RunAsync(SimulatedCluster cluster)
+    private bool IsOrderly => _scenario is Scenario.OrderlyStops;
+
+    public static Task RunAsync(SimulatedCluster cluster) => RunAsync(cluster, only: null);
+
+    /// <param name="only">A seed with another scenario ends at once.</param>
+    public static async Task RunAsync(SimulatedCluster cluster, Scenario? only)
     {
         var swarm = new ApplicationSwarm(cluster);
+        if (only is not null && swarm._scenario != only)
+            return;
         await swarm.LoadAsync();
         await swarm.RecoverAsync();
         await swarm.CompareAsync();
@@ -77,21 +99,22 @@ public sealed class ApplicationSwarm
 
     private async Task LoadAsync()
     {
-        var faults = _isOrderly ? 1 : _random.Next(2, 5);
+        var faults = IsOrderly ? 1 : _random.Next(2, 5);
         await _cluster.StartAsync(faults, nodes: _random.Next(6) == 0 ? 4 : 3);
         _frontEnd = _cluster.AddFrontEnd<ApplicationSwarm>("--Shape=front");
-        if (_cluster.HasVirtualTime && !_isOrderly && _random.Next(2) == 0)
+        if (_cluster.HasVirtualTime && !IsOrderly && _random.Next(2) == 0)
             DisturbClocks();
-        var changes = _releases?.RollOutAndBackAsync() ?? _random.Next(5) switch
+        var changes = _scenario switch
         {
-            0 => ChangeNodesAsync(),
-            1 when !_isOrderly => InterruptJoinAsync(),
-            2 when !_isOrderly => StrikeFrontEndAsync(),
-            3 when !_isOrderly => InterruptMessagesAsync(),
-            4 when !_isOrderly => ReadWhileIsolatedAsync(),
-            _ => Task.CompletedTask,
+            Scenario.Releases => _releases!.RollOutAndBackAsync(),
+            Scenario.ChangingNodes => ChangeNodesAsync(),
+            Scenario.InterruptedJoin => InterruptJoinAsync(),
+            Scenario.FailingFrontEnd => StrikeFrontEndAsync(),
+            Scenario.InterruptedMessages => InterruptMessagesAsync(),
+            Scenario.IsolatedReads => ReadWhileIsolatedAsync(),
+            _ => _random.Next(5) == 0 ? ChangeNodesAsync() : Task.CompletedTask,
         };
-        for (; _cluster.HasFaults || !changes.IsCompleted; await Task.Delay(_random.Next(_isOrderly ? 150 : 400)))
+        for (; _cluster.HasFaults || !changes.IsCompleted; await Task.Delay(_random.Next(IsOrderly ? 150 : 400)))
         {
             var id = _random.GetItems(Ids, 1)[0];
             for (var burst = _random.Next(1, 6); burst > 0; burst--)
@@ -113,7 +136,7 @@ public sealed class ApplicationSwarm
     {
         await Task.Delay(_random.Next(5_000));
         var added = _cluster.AddNode(isClient: _random.Next(3) == 0);
-        if (_isOrderly || _random.Next(2) == 0)
+        if (IsOrderly || _random.Next(2) == 0)
             return;
         await Task.Delay(_random.Next(5_000));
         await _cluster.RemoveNodeAsync(added.IsClient ? added : _cluster.Nodes[_random.Next(_cluster.Nodes.Count)]);
@@ -201,9 +224,9 @@ public sealed class ApplicationSwarm
             var wasDropped = _isMixed && node == _frontEnd && DateTime.UtcNow - start > GatewayDrainTime;
 
             // An entity fails each ask that is left in its mailbox or its stash.
-            _witness.Require(!_isOrderly || e.NotApplied || wasDropped, "An Orderly Stop Answers", e.Message);
+            _witness.Require(!IsOrderly || e.NotApplied || wasDropped, "An Orderly Stop Answers", e.Message);
         }
-        catch (AskTimeoutException e) when (_isOrderly && !_isMixed)
+        catch (AskTimeoutException e) when (IsOrderly && !_isMixed)
         {
             // At the end of its own actor system, a call fails at once.
             _witness.Require(DateTime.UtcNow - start < AskTimeout, "No Call Times Out In An Orderly Stop", $"at {node}: {e.Message}");
@@ -219,7 +242,7 @@ public sealed class ApplicationSwarm
     private Mark NewMark(SimulatedNode from, bool isAsked)
     {
         var number = ++_numbers;
-        var hasOrder = from != _frontEnd || _isOrderly;
+        var hasOrder = from != _frontEnd || IsOrderly;
         return new Mark(hasOrder ? $"{from}.{from.Starts}" : $"{from}, mark {number}", number, isAsked);
     }
 

@@ -65,7 +65,7 @@ public sealed class Shop(Entities<Till> tills)
     private async Task DebitAsync(int number)
     {
         await tills[Id].Ask(new Debit(number, WallTime, Guid.NewGuid()));
-        await Task.Delay(number * 13 % 100);
+        await Task.Delay(number * 13 % 400);
     }
 }
 

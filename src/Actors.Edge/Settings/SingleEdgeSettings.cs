@@ -54,7 +54,7 @@ internal sealed record SingleEdgeSettings(
         var settings = new SingleEdgeSettings(ReadDistribution(block), local, local.CreateCache(), ReadKeys(block.Block("keys")));
         var (cache, behaviors, disk) = (settings.Cache, settings.Distribution.Behaviors, block.Block("disk", "folder", "size"));
         if (disk.Has("folder"))
-            cache.DiskPath = FolderName.Read(disk, "folder", "", folder => File.Exists(System.IO.Path.Combine(folder, "cache")), []);
+            cache.DiskPath = FolderName.Read(disk, "folder", "", folder => File.Exists(System.IO.Path.Combine(folder, "cache")));
         cache.DiskBytes = disk.Bytes("size", cache.DiskBytes);
         if (cache.DiskBytes < HttpCacheOptions.MinDiskBytes)
             throw disk.Fault("size", $"= {cache.DiskBytes} is too small: at least {HttpCacheOptions.MinDiskBytes} bytes");

@@ -37,16 +37,15 @@ internal static class ActorsBlock
     private static ReplicationOptions Read(Config config, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines, Mistakes mistakes)
     {
         var actors = SettingsBlock.Of(config, "actors", Keys, mistakes);
-        var notes = new List<string>();
         var isClient = !actors.Has("node") && !actors.Has("data-directory") && (actors.Has("seeds") || actors.Has("initial-nodes"));
         var options = new ReplicationOptions
         {
-            Notes = notes,
             Cluster = actors.Text("cluster", "the name of the cluster, such as demo"),
             Node = isClient ? "" : actors.Text("node", "the name of this node, such as n1"),
             DataDirectory = isClient ? "" : FolderName.Read(
-                actors, "data-directory", "the folder of this node's log and state, such as data/n1", DataFolder.IsUsed, notes),
-            TlsFolder = actors.Has("tls") ? FolderName.Read(actors.Block("tls", "folder"), "folder", "what 'actors certs new' makes, such as certs", Directory.Exists, notes) : "",
+                actors, "data-directory", "the folder of this node's log and state, such as data/n1", DataFolder.IsUsed),
+            TlsFolder = !actors.Has("tls") ? "" : FolderName.Read(
+                actors.Block("tls", "folder"), "folder", "what 'actors certs new' makes, such as certs", Directory.Exists),
             Edges = actors.Block("edges").Block("nodes").Names,
             Insecure = actors.Switch("insecure", false),
             Client = Client(actors.Block("client", ClientKeys)),
@@ -85,12 +84,12 @@ internal static class ActorsBlock
         }
 
         if (!isClient)
-            mistakes.Check(() => BackupBlock.ReadTo(options, actors, notes));
+            mistakes.Check(() => BackupBlock.ReadTo(options, actors));
         RegionsBlock.ReadTo(options, actors);
         mistakes.Check(() => KeyspaceBlock.AddAll(options, actors, stateMachines));
         var broadcast = actors.Block("broadcast");
         foreach (var name in isClient ? [] : broadcast.Names)
-            mistakes.Check(() => BroadcastBlock.Add(options, name, broadcast, notes));
+            mistakes.Check(() => BroadcastBlock.Add(options, name, broadcast));
         return options;
     }
 

@@ -9,13 +9,13 @@ internal static class BackupBlock
     internal static readonly string[] Keys =
         ["to", "every", "increment-every", "keep", "key-file", "endpoint", "bytes-per-second", "hold-limit"];
 
-    public static void ReadTo(ReplicationOptions options, SettingsBlock actors, ICollection<string> notes)
+    public static void ReadTo(ReplicationOptions options, SettingsBlock actors)
     {
         var block = actors.Block("backup", Keys);
         var to = Text(block, "to");
         options.Backup = new BackupSettings
         {
-            To = to.Length == 0 || BackupTargets.IsUrl(to) ? to : FolderName.Read(block, "to", "", Directory.Exists, notes),
+            To = to.Length == 0 || BackupTargets.IsUrl(to) ? to : FolderName.Read(block, "to", "", Directory.Exists),
             Every = block.Has("every") ? block.Duration("every", default) : null,
             IncrementEvery = block.Has("increment-every") ? block.Duration("increment-every", default) : null,
             Keep = block.Has("keep") ? block.Duration("keep", default) : null,

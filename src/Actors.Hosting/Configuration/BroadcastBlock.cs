@@ -65,7 +65,7 @@ internal static class BroadcastBlock
 
     private static readonly string[] Views = ["fixed", "agreed"];
 
-    public static void Add(ReplicationOptions options, string name, SettingsBlock groups, ICollection<string> notes)
+    public static void Add(ReplicationOptions options, string name, SettingsBlock groups)
     {
         var block = groups.Block(name, Settings);
         var allNodes = block.Switch("all-nodes", otherwise: false);
@@ -74,7 +74,7 @@ internal static class BroadcastBlock
         var spec = Spec(block, allNodes);
         var viewsChange = block.Word("views", Views) == "agreed";
         var members = block.Has("members") ? block.List("members").Select(m => new NodeId(m)).ToList() : null;
-        var keys = block.Has("keys") ? FolderName.Read(block, "keys", "", Directory.Exists, notes) : null;
+        var keys = block.Has("keys") ? FolderName.Read(block, "keys", "", Directory.Exists) : null;
         options.AddBroadcast(name, defaults => defaults with
         {
             Spec = spec(defaults.Spec.Dissemination.Kind),

@@ -112,11 +112,8 @@ internal sealed record NodeSettings(
     /// <summary>How long messages to a node are held back; null for not at all.</summary>
     public Func<NodeId, TimeSpan>? DelayTo { get; init; }
 
-    /// <summary>As of <see cref="ReplicationOptions.Notes"/>; null for none.</summary>
-    public string? Note { get; init; }
-
     /// <summary>As of <see cref="ReplicationOptions.Warning"/>.</summary>
-    public string? Warning => Note ?? AddressWarning ?? DirectoryWarning;
+    public string? Warning => AddressWarning ?? DirectoryWarning;
 
     private string? AddressWarning => Nodes.FirstOrDefault(n => n.Value.Host.Contains('%', StringComparison.Ordinal)) is { Key.IsNone: false } zoned
         ? $"actors.nodes.{zoned.Key} = {zoned.Value}: the number after % is a network interface of this machine; nodes on other machines need an address without it"

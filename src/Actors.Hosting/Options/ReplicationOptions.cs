@@ -179,7 +179,10 @@ public sealed partial class ReplicationOptions
     public NodeIdentity? LoadIdentity() =>
         TlsFolder.Length > 0 ? NodeIdentity.Load(TlsFolder, IsClientNode ? NodeIdentity.Client : Node) : null;
 
-    /// <summary>One line about a setting that is allowed but probably a mistake: a directory with one or an even number of members, an address that is valid only on this machine, or a folder with an odd name. Otherwise null.</summary>
+    /// <summary>
+    /// One line about a setting that is allowed but probably a mistake: a directory with one or an even number of members, or an address
+    /// that is valid only on this machine. Otherwise null.
+    /// </summary>
     /// <exception cref="ConfigurationException">A setting is refused. The message is one line that names it.</exception>
     public string? Warning
     {
@@ -188,7 +191,7 @@ public sealed partial class ReplicationOptions
             if (!IsClientNode)
                 return Validated().Warning;
             ValidatedClient();
-            return Notes is [var note, ..] ? note : null;
+            return null;
         }
     }
 
@@ -206,9 +209,6 @@ public sealed partial class ReplicationOptions
 
     /// <summary>The names of groups by their keys for injection.</summary>
     private Dictionary<Type, KeyedGroup> GroupKeys { get; } = [];
-
-    /// <summary>Warnings about folders from reading the HOCON, for <see cref="Warning"/>.</summary>
-    internal IReadOnlyList<string> Notes { get; init; } = [];
 
     internal HttpAccess HttpAccess { get; set; } = HttpAccess.Default;
 
@@ -301,7 +301,6 @@ public sealed partial class ReplicationOptions
             ReplaceAfter = ReplaceAfter,
             CallTimeout = CallTimeout,
             DelayTo = RegionDelay > TimeSpan.Zero ? DelayTo : null,
-            Note = Notes.Count > 0 ? string.Join("; ", Notes) : null,
         };
         return WithCluster(settings with { Address = own });
     }

@@ -4,7 +4,6 @@ using Actors.Edge;
 using Actors.Edge.Control;
 using Actors.Edge.Signing;
 using Actors.Hosting.Configuration;
-using Actors.Hosting.Configuration.Hocon;
 using Actors.Node.Commands;
 
 namespace Actors.Node.Network;
@@ -93,7 +92,11 @@ internal static class SigningCommands
 
     private static string PathOf(string key) => $"/v1/signing-keys/{Uri.EscapeDataString(key)}";
 
-    private static string PemOf(string file) => TextFile.Read(UserPath.File(file)).TrimStart('\uFEFF');
+    private static string PemOf(string file)
+    {
+        using var reader = new StreamReader(UserPath.Open(file));
+        return reader.ReadToEnd();
+    }
 
     /// <summary>A time without a zone is in UTC.</summary>
     private static DateTimeOffset? Time(ParseResult parsed, Option<string> option)

@@ -20,7 +20,7 @@ public sealed class BackupSettingsTests : IDisposable
     [InlineData("backup { to = b, keep = 0 }", "actors.backup.keep must be above 0")]
     [InlineData("backup { to = b, keep = 7 }", "actors.backup.keep = 7 has no unit")]
     [InlineData("backup.hold-limit = 11s", "actors.backup.hold-limit must be from 1 ms to 10 s")]
-    [InlineData("backup.to = \"~/b\"", "actors.backup.to = ~/b has two readings")]
+    [InlineData("backup.to = \"~/b\"", "actors.backup.to would make a folder with the very name ~:")]
     [InlineData("backup.to = data/b", "actors.backup.to is inside actors.data-directory")]
     [InlineData("backup.to = \"gs://b\"", "actors.backup.to: write a folder, or")]
     [InlineData("backup.to = \"s3://user:secret@b\"", "actors.backup.to: an address in S3 is")]

@@ -38,12 +38,22 @@ public sealed class ConfigFileTests : IDisposable
     {
         Write("a.conf", "a = conf");
         Write("a.json", "{ \"a\": \"json\", \"b\": \"json\" }");
-        Write("a.properties", "# comment\na=properties\nc.d : two \\\n   lines\n");
         var file = Write("node.conf", $"w {{ include \"a\" }}\nx {{ include file(\"a.conf\") }}\ny {{ include required(file( \"a.json\" )) }}\nz {{ include required(\"{_folder.Root.Escaped()}/a.conf\") }}");
 
         var config = ConfigFile.Load(file);
 
-        Assert.Equal(["conf", "json", "two lines", "conf", "json", "conf"], new[] { "w.a", "w.b", "w.c.d", "x.a", "y.a", "z.a" }.Select(path => config.GetString(path)));
+        Assert.Equal(
+            ["conf", "json", "conf", "json", "conf"], new[] { "w.a", "w.b", "x.a", "y.a", "z.a" }.Select(path => config.GetString(path)));
+    }
+
+    [Fact]
+    public void An_included_properties_file_is_refused()
+    {
+        var included = Write("a.properties", "b = 1");
+        Write("a.conf", "c = 1");
+
+        Assert.Equal(
+            $"{included}: .properties files are not read: move its settings to a .conf file", Refusal(Write("node.conf", "include \"a\"")));
     }
 
     [Fact]
@@ -67,11 +77,13 @@ public sealed class ConfigFileTests : IDisposable
         Assert.Equal($"{_folder.Root}: is a folder, not a file", Refusal(_folder.Root));
     }
 
-    [SkippableFact]
-    public void An_endless_file_is_refused()
+    [Fact]
+    public void A_huge_file_is_refused()
     {
-        Needs.Unix("for /dev/zero");
-        Assert.Equal("/dev/zero: is longer than 16 MiB, the most for a configuration file", Refusal("/dev/zero"));
+        var file = Write("node.conf", "");
+        File.WriteAllBytes(file, new byte[(16 << 20) + 1]);
+
+        Assert.Equal($"{file}: is longer than 16 MiB, the most for a configuration file", Refusal(file));
     }
 
     [Fact]
@@ -122,16 +134,12 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("utf-16")]
     [InlineData("utf-16BE")]
     [InlineData("utf-32")]
-    public void The_encoding_of_a_file_is_detected(string name)
+    public void A_byte_order_mark_selects_the_encoding(string name)
     {
-        var encoding = Encoding.GetEncoding(name);
-        foreach (var mark in new[] { encoding.GetPreamble(), name == "utf-32" ? encoding.GetPreamble() : [] })
-        {
-            var file = Write("node.conf", "");
-            File.WriteAllBytes(file, [.. mark, .. encoding.GetBytes("a = dé # für\r\nb = 2")]);
+        var file = Write("node.conf", "");
+        File.WriteAllText(file, "a = dé # für\r\nb = 2", Encoding.GetEncoding(name));
 
-            Assert.Equal(("dé", 2), (ConfigFile.Load(file).GetString("a"), ConfigFile.Load(file).GetInt("b")));
-        }
+        Assert.Equal(("dé", 2), (ConfigFile.Load(file).GetString("a"), ConfigFile.Load(file).GetInt("b")));
     }
 
     [Fact]
@@ -144,10 +152,10 @@ public sealed class ConfigFileTests : IDisposable
         File.WriteAllBytes(file, Encoding.Latin1.GetBytes("# für\na = 1"));
         Assert.Equal(1, ConfigFile.Load(file).GetInt("a"));
 
-        foreach (var other in new[] { file, Path.ChangeExtension(file, ".properties") })
+        foreach (var value in (string[])["dé", "\"dé\"", "\"\"\"dé\"\"\""])
         {
-            File.WriteAllBytes(other, Encoding.Latin1.GetBytes("# für\na = dé"));
-            Assert.Equal($"{other}:2: a letter here is not UTF-8: save the file with the encoding UTF-8", Refusal(other));
+            File.WriteAllBytes(file, Encoding.Latin1.GetBytes($"# für\na = {value}"));
+            Assert.Equal($"{file}:2: a letter here is not UTF-8: save the file with the encoding UTF-8", Refusal(file));
         }
     }
 
@@ -162,7 +170,13 @@ public sealed class ConfigFileTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_not_text_is_refused() => Assert.EndsWith("node.conf:2: this line contains a NUL character, so the file is not text", Refusal(Write("node.conf", "a = 1\nb = \0")), StringComparison.Ordinal);
+    public void UTF_16_without_a_mark_is_refused()
+    {
+        var file = Write("node.conf", "");
+        File.WriteAllBytes(file, Encoding.Unicode.GetBytes("a = 1"));
+
+        Assert.Equal($"{file}:1: this line contains a NUL character: save the file with the encoding UTF-8", Refusal(file));
+    }
 
     [Fact]
     public void A_wrong_setting_is_reported_with_its_file_and_line()

@@ -8,6 +8,7 @@ namespace Actors.Hosting.Configuration.Hocon;
 internal sealed class HoconFiles(Action<string> notice)
 {
     private const int MaxFiles = 200;
+    private const int MaxBytes = 16 << 20;
 
     /// <summary>The extensions that <c>include "name"</c> tries when no file has exactly that name. Later files override earlier ones.</summary>
     private static readonly string[] Extensions = [".properties", ".json", ".conf"];
@@ -23,13 +24,44 @@ internal sealed class HoconFiles(Action<string> notice)
         return root;
     }
 
+    private static string TextOf(string path)
+    {
+        try
+        {
+            return new FileInfo(path).Length <= MaxBytes
+                ? string.Join('\n', File.ReadLines(path))
+                : throw new ConfigurationException($"{path}: is longer than {MaxBytes >> 20} MiB, the most for a configuration file");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            var reason = Directory.Exists(path) ? "is a folder, not a file" : $"cannot be read: {e.Message}";
+            throw new ConfigurationException($"{path}: {reason}", e);
+        }
+    }
+
+    private static void RequireReadable(string path, string text)
+    {
+        const string Advice = "save the file with the encoding UTF-8";
+        const char Unreadable = '\uFFFD';
+        if (text.IndexOf('\0') is var at and >= 0)
+            throw new Origin(path, 1 + text.AsSpan(0, at).Count('\n')).Fault($"this line contains a NUL character: {Advice}");
+
+        // A comment may have any letter.
+        foreach (var token in text.Contains(Unreadable) ? HoconLexer.Read(path, text) : [])
+        {
+            if (token.Kind is not TokenKind.NewLine && token.Text.Contains(Unreadable))
+                throw new Origin(path, token.Line).Fault($"a letter here is not UTF-8: {Advice}");
+        }
+    }
+
     private void Read(string path, BlockNode block, string[]? root, ImmutableList<string> trail)
     {
-        var text = TextFile.Read(path);
+        // HOCON lets a file include one. To skip it or to parse it as HOCON would change settings unnoticed.
         if (Path.GetExtension(path) == ".properties")
-            PropertiesFile.Read(path, text, block);
-        else
-            HoconParser.Read(path, text, block, root, (include, into, at) => Read(include, into, at, trail));
+            throw new ConfigurationException($"{path}: .properties files are not read: move its settings to a .conf file");
+        var text = TextOf(path);
+        RequireReadable(path, text);
+        HoconParser.Read(path, text, block, root, (include, into, at) => Read(include, into, at, trail));
     }
 
     private void Read(IncludeStatement include, BlockNode block, string[]? root, ImmutableList<string> trail)

@@ -56,7 +56,7 @@ internal sealed class HoconLexer
     }
 
     /// <summary>The tokens of <paramref name="text"/>. The last one is <see cref="TokenKind.End"/>.</summary>
-    /// <exception cref="Akka.Configuration.ConfigurationException">A quote is not closed, or a character cannot be read.</exception>
+    /// <exception cref="Akka.Configuration.ConfigurationException">A quote is not closed, or has an unknown escape.</exception>
     public static IReadOnlyList<Token> Read(string file, string text)
     {
         var lexer = new HoconLexer(file, text);
@@ -129,7 +129,7 @@ internal sealed class HoconLexer
         var start = _at;
         while (_at < _text.Length && _text[_at] != '\n' && !IsSpace(_text[_at]) && !OnlyInQuotes.Contains(_text[_at]) && !IsComment && !Matches("+="))
             _at++;
-        return Readable(_text[start.._at]);
+        return _text[start.._at];
     }
 
     private string Quoted()
@@ -140,7 +140,7 @@ internal sealed class HoconLexer
             if (_text[_at] == '"')
             {
                 _at++;
-                return Readable(content.ToString());
+                return content.ToString();
             }
 
             content.Append(_text[_at] == '\\' ? Escaped() : _text[_at]);
@@ -178,13 +178,11 @@ internal sealed class HoconLexer
             throw Fault("'\"\"\"' is never closed");
         while (end + 3 < _text.Length && _text[end + 3] == '"')
             end++;
-        var content = Readable(_text[_at..end]);
+        var content = _text[_at..end];
         _at = end + 3;
         _line += content.Count(c => c == '\n');
         return content;
     }
-
-    private string Readable(string text) => text.Contains(TextFile.Unreadable) ? throw Fault(TextFile.NotUtf8) : text;
 
     private string Take(int length)
     {

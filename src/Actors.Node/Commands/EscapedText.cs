@@ -21,7 +21,7 @@ internal static class EscapedText
         // A text that itself begins with "base64:" gets an escape at its beginning.
         if (text.StartsWith(Base64, StringComparison.Ordinal))
             return $@"\u{(int)Base64[0]:x4}{Escape(text[1..])}";
-        if (text.AsSpan().IndexOfAny("\\\t\n\r") < 0)
+        if (text.AsSpan().IndexOfAny("\\\t\n\r\uFFFD") < 0)
             return text;
         var escaped = new StringBuilder(text.Length + 8);
         foreach (var c in text)
@@ -32,6 +32,7 @@ internal static class EscapedText
                 '\t' => escaped.Append(@"\t"),
                 '\n' => escaped.Append(@"\n"),
                 '\r' => escaped.Append(@"\r"),
+                KeyLines.Unreadable => escaped.Append(@"\ufffd"),       // 'load' would take it for a wrong encoding
                 _ => escaped.Append(c),
             };
         }

@@ -53,7 +53,7 @@ internal sealed class Load(ClientContext context, TimeSpan retryFor, KeyLines ke
         + (Refused > 0 ? string.Create(CultureInfo.InvariantCulture, $"; {Refused} refused") : "")
         + (NotAcknowledged > 0 ? string.Create(CultureInfo.InvariantCulture, $"; {NotAcknowledged} not acknowledged, and the lines after them not sent") : "");
 
-    public async Task RunAsync(IAsyncEnumerable<TextLine> lines, int parallel)
+    public async Task RunAsync(TextReader lines, int parallel)
     {
         var requests = (parallel + MaxLinesInRequest - 1) / MaxLinesInRequest;
         var queues = Enumerable.Range(0, requests).Select(_ => Channel.CreateBounded<Line>(parallel)).ToArray();
@@ -81,22 +81,22 @@ internal sealed class Load(ClientContext context, TimeSpan retryFor, KeyLines ke
         _sender.Dispose();
     }
 
-    private async Task ReadAsync(IAsyncEnumerable<TextLine> lines, Channel<Line>[] queues)
+    private async Task ReadAsync(TextReader lines, Channel<Line>[] queues)
     {
-        await foreach (var line in lines.WithCancellation(_giveUp.Token))
+        for (var number = 1L; await lines.ReadLineAsync(_giveUp.Token) is { } line; number++)
         {
             if (keys.IsEmpty(line))
                 continue;
             if (keys.IsPadded(line) && _padded++ == 0)
-                _firstPadded = line.Number;
+                _firstPadded = number;
             try
             {
-                var next = new Line(line.Number, keys.KeyOf(line));
+                var next = new Line(number, keys.KeyOf(line, isFirst: number == 1));
                 await queues[(uint)next.Name.GetHashCode(StringComparison.Ordinal) % queues.Length].Writer.WriteAsync(next, _giveUp.Token);
             }
             catch (CommandException e)
             {
-                Refuse(line.Number, e.Message);
+                Refuse(number, e.Message);
             }
         }
     }

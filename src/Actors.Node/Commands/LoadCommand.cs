@@ -15,7 +15,13 @@ internal static class LoadCommand
         var parallel = NumberOption.Create(
             "--parallel", "How many lines to send at the same time, 1 to 1024", otherwise: 400, min: 1, max: 1024);
         var retryFor = NumberOption.Create("--retry-for", "How long to try one line before the load stops, in seconds", otherwise: 30.0, min: 0.0, max: 3600.0, helpName: "SECONDS");
-        var encoding = new Option<string>("--encoding") { Description = $"The encoding of a file without a byte-order mark, such as windows-1252; {TextLines.Bytes} loads the bytes unchanged", HelpName = "NAME", DefaultValueFactory = _ => "utf-8" };
+        var encoding = new Option<string>("--encoding")
+        {
+            Description = "The encoding of a file without a byte-order mark, such as windows-1252; "
+                + $"{KeyLines.Bytes} loads the bytes unchanged",
+            HelpName = "NAME",
+            DefaultValueFactory = _ => "utf-8",
+        };
         var escaped = new Option<bool>("--escaped") { Description = "The lines are output of 'scan --keys', with its escapes: \\n for a line feed, \\u001b for ESC, base64:... for bytes" };
         var description = "Writes each line of a file as a key, with its line number as the value. Repeats a line until it is "
             + "acknowledged. Equal lines are written in order, but an attempt without an answer may be applied later. The exit code is 1 "
@@ -24,9 +30,11 @@ internal static class LoadCommand
         {
             var (path, name) = (context.Parsed.GetValue(file)!, context.Parsed.GetValue(encoding)!);
             await using var stream = path == "-" ? terminal.Input : UserPath.Open(path);
-            var keys = new KeyLines(isText: name != TextLines.Bytes, context.Parsed.GetValue(escaped));
+            var isText = name != KeyLines.Bytes;
+            using var lines = new StreamReader(stream, isText ? EncodingOf(name) : Encoding.Latin1, isText, leaveOpen: true);
+            var keys = new KeyLines(isText, context.Parsed.GetValue(escaped));
             using var load = new Load(context, TimeSpan.FromSeconds(context.Parsed.GetValue(retryFor)!.Value), keys);
-            var work = load.RunAsync(TextLines.ReadAsync(stream, EncodingOf(name), keys.Limit, CancellationToken.None), context.Parsed.GetValue(parallel)!.Value);
+            var work = load.RunAsync(lines, context.Parsed.GetValue(parallel)!.Value);
             await (terminal.IsInteractive && stream.CanSeek
                 ? terminal.ShowBarAsync("loading", Math.Max(1, stream.Length), work, () => (stream.Position, string.Create(CultureInfo.InvariantCulture, $"{load.Acknowledged:N0} lines, {load.Rate:N0}/s")))
                 : PrintLinesAsync(terminal, load, work));
@@ -40,11 +48,12 @@ internal static class LoadCommand
         }, hasKeyspace: true);
     }
 
-    private static Encoding? EncodingOf(string name)
+    private static Encoding EncodingOf(string name)
     {
         try
         {
-            return TextLines.EncodingOf(name);
+            Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
+            return Encoding.GetEncoding(name, EncoderFallback.ExceptionFallback, new DecoderReplacementFallback($"{KeyLines.Unreadable}"));
         }
         catch (ArgumentException)
         {

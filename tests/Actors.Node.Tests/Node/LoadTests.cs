@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Node.Commands;
 using Actors.Replication;
-using CsCheck;
 
 namespace Actors.Tests.NodeTests;
 
@@ -122,7 +121,9 @@ public sealed class LoadTests : CommandTest
     {
         var file = FileOf([(byte)'G', (byte)'r', 0xFC, 0xDF, (byte)'e', (byte)'\n', (byte)'x']);
         var (exitCode, output, error) = await LoadAsync("load", file);
-        Assert.Equal((1, "line 1: 'Gr\uFFFD\uFFFDe' is not UTF-8: name the encoding of the file, such as --encoding windows-1252, or load the bytes unchanged with --encoding bytes\n"), (exitCode, error));
+        const string Refusal = "line 1: 'Gr\uFFFD\uFFFDe' has an unreadable letter: name the encoding of the file, such as "
+            + "--encoding windows-1252, or load the bytes unchanged with --encoding bytes\n";
+        Assert.Equal((1, Refusal), (exitCode, error));
         Assert.StartsWith("1 lines acknowledged", output);
         Assert.Equal(0, (await LoadAsync("load", file, "--encoding", "windows-1252")).ExitCode);
         Assert.Equal("Grüße\nx\n", (await RunAsync("scan", "--keys")).Output);
@@ -132,7 +133,7 @@ public sealed class LoadTests : CommandTest
     }
 
     [Fact]
-    public async Task UTF_16_without_a_mark_is_detected_and_can_be_selected()
+    public async Task UTF_16_without_a_mark_is_refused_and_can_be_selected()
     {
         var file = FileOf(Encoding.Unicode.GetBytes("one\ntwo\n"));
         var (exitCode, _, error) = await LoadAsync("load", file);
@@ -142,11 +143,15 @@ public sealed class LoadTests : CommandTest
         Assert.Equal("one\ntwo\n", (await RunAsync("scan", "--keys")).Output);
     }
 
-    [Fact]
-    public async Task A_stream_without_line_ends_is_not_read_completely()
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public async Task A_last_letter_that_is_cut_off_is_refused(string name)
     {
-        var (exitCode, _, error) = await LoadAsync(["load", "-", "--at", Node.Url], new EndlessStream());
-        Assert.Equal((2, "line 1 is longer than 16 MiB: this is not a text file\n"), (exitCode, error));
+        var encoding = Encoding.GetEncoding(name);
+        var (exitCode, _, error) = await LoadAsync("load", FileOf([.. encoding.GetPreamble(), .. encoding.GetBytes("a\nbü")[..^1]]));
+        Assert.Equal(1, exitCode);
+        Assert.StartsWith("line 2: 'b\uFFFD' has an unreadable letter", error);
     }
 
     [Fact, Gate]
@@ -166,30 +171,14 @@ public sealed class LoadTests : CommandTest
         Assert.Equal((3, "line 1: the answer was 503; the node asked for a pause of 3600 s, which is longer than --retry-for\n"), (exitCode, error));
     }
 
-    [Fact]
-    public Task Lines_do_not_depend_on_the_encoding_or_the_kind_of_line_end()
-    {
-        var line = Gen.Char["ab\u00fc\u4e8c\u0085 \t"].Array[0, 8].Select(chars => new string(chars));
-        Encoding[] encodings = [Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.UTF32];
-        string[] ends = ["\n", "\r\n", "\r"];
-        return Gen.Select(line.Array[1, 6], Gen.Int[0, encodings.Length - 1].Select(i => encodings[i]), Gen.Int[0, ends.Length - 1].Select(i => ends[i]), Gen.Int[1, 9]).SampleAsync(async (lines, saved, end, packet) =>
-        {
-            var text = new MemoryStream([.. saved.GetPreamble(), .. saved.GetBytes(string.Join(end, lines))]);
-            var read = new List<string>();
-            await foreach (var found in TextLines.ReadAsync(new PacketStream(text, packet), null, 100, CancellationToken.None))
-            {
-                Assert.Equal((read.Count + 1, found.Bytes.Length), (found.Number, found.Length));
-                read.Add(Encoding.UTF8.GetString(found.Bytes));
-            }
-
-            Assert.Equal(lines[^1].Length == 0 ? lines[..^1] : lines, read);
-        });
-    }
-
     [Fact, Gate]
     public async Task The_output_of_scan_can_be_loaded_again_with_any_keys()
     {
-        string[] keys = ["base64:eA==", "a\\b", "tab\there", "two\nlines\r", "\u001b[31mred\u0007", "\u202eabc", "\uFEFFmark", "👩‍👧 ß"];
+        string[] keys =
+        [
+            "base64:eA==", "a\\b", "tab\there", "two\nlines\r", "\u001b[31mred\u0007", "\u202eabc",
+            "\uFEFFmark", "\uFFFD", "👩‍👧 ß",
+        ];
         foreach (var key in keys)
             Assert.Equal(0, (await RunAsync("put", key, "x")).ExitCode);
         await Node.PutAsync("%FF%FE", "x");
@@ -208,21 +197,5 @@ public sealed class LoadTests : CommandTest
     {
         var (exitCode, output, error) = await RunAsync(arguments, input);
         return (exitCode, output, Regex.Replace(error, @"^\d+ lines acknowledged, \d+/s\n", "", RegexOptions.Multiline));
-    }
-
-    private sealed class EndlessStream : MemoryStream
-    {
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
-        {
-            buffer.Span.Fill((byte)'x');
-            return ValueTask.FromResult(buffer.Length);
-        }
-    }
-
-    /// <summary>Hands out a few bytes at a time, as a pipe may.</summary>
-    private sealed class PacketStream(Stream inner, int packet) : MemoryStream
-    {
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-            inner.ReadAsync(buffer[..Math.Min(packet, buffer.Length)], cancellationToken);
     }
 }

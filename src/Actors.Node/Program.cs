@@ -1,5 +1,6 @@
+using System.Text;
 using Actors.Node.Commands;
-using Actors.Node.Platform;
 
-Shell.ShowUtf8();
+if (OperatingSystem.IsWindows())
+    Console.OutputEncoding = new UTF8Encoding();
 return await Cli.RunAsync(Terminal.OfProcess(), args);

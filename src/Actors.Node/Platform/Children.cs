@@ -5,19 +5,10 @@ namespace Actors.Node.Platform;
 /// <summary>What the runtime needs in a process that supervises others.</summary>
 internal static partial class Children
 {
-    public static void PrepareFor(int count)
+    public static void Prepare()
     {
-        if (OperatingSystem.IsWindows())
-            ReserveReaders(count);
         if (OperatingSystem.IsMacOS())
             new Thread(TakePauses) { IsBackground = true, Name = "pauses" }.Start();
-    }
-
-    // Both outputs of each child block a thread of the pool, which grows only slowly.
-    private static void ReserveReaders(int count)
-    {
-        ThreadPool.GetMinThreads(out var workers, out var ports);
-        ThreadPool.SetMinThreads(workers + (2 * count), ports);
     }
 
     // macOS reports a paused child to the runtime's wait for ended ones. Until the report is taken, the runtime handles no signal

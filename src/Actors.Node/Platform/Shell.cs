@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Actors.Node.Platform;
 
 /// <summary>Writes example commands for the user's shell.</summary>
@@ -10,16 +8,6 @@ internal sealed class Shell(bool isPowerShell)
     /// <summary>In Windows PowerShell, <c>curl</c> is another command with other options.</summary>
     public string Curl => isPowerShell ? "curl.exe" : "curl";
 
-    /// <summary>A console of Windows shows bytes in its code page. It keeps the setting, so the old one returns at the end.</summary>
-    public static void ShowUtf8()
-    {
-        if (!OperatingSystem.IsWindows())
-            return;
-        var before = Console.OutputEncoding;
-        if (before.CodePage != Encoding.UTF8.CodePage && TryShow(new UTF8Encoding()))
-            AppDomain.CurrentDomain.ProcessExit += (_, _) => TryShow(before);
-    }
-
     /// <summary>An argument, in quotes if it needs them.</summary>
     public string Word(string text) => text.All(c => char.IsLetterOrDigit(c) || (isPowerShell ? @"/:._-\" : "/:._-@").Contains(c))
         ? text
@@ -27,17 +15,4 @@ internal sealed class Shell(bool isPowerShell)
 
     /// <summary>The first word of a command. PowerShell would only print a text in quotes.</summary>
     public string Program(string path) => isPowerShell && Word(path) != path ? $"& {Word(path)}" : Word(path);
-
-    private static bool TryShow(Encoding encoding)
-    {
-        try
-        {
-            Console.OutputEncoding = encoding;
-            return true;
-        }
-        catch (IOException)
-        {
-            return false;   // a service has no console
-        }
-    }
 }

@@ -66,7 +66,7 @@ internal sealed class Cluster : IAsyncDisposable
 
     public void Start()
     {
-        Children.PrepareFor(All.Count());
+        Children.Prepare();
         foreach (var process in All)
             process.Start();
     }

@@ -85,7 +85,6 @@ internal static class HttpApi
                 listen.Protocols = HttpProtocols.Http1;
                 if (identity is not null)
                     listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(identity.ToOneWayOptions()) });
-                HostlessHealthChecks.Serve(listen);
             });
         });
         builder.Services.Configure<SocketTransportOptions>(sockets =>

@@ -57,8 +57,6 @@ public sealed class HttpRequestTests : IAsyncLifetime
 
     [Theory, Gate]
     [InlineData("HTTP/1.0\r\n")]
-    [InlineData("HTTP/1.1\r\n")]
-    [InlineData("HTTP/1.1\r\nUser-Agent: a load balancer\r\n")]
     [InlineData("HTTP/1.1\r\nHost:\r\n")]
     [InlineData("HTTP/1.1\r\nHost: actors.example:8080\r\n")]
     public async Task Health_checks_work_with_any_host_name_and_without_one(string rest)

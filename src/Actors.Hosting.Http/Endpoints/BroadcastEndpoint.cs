@@ -1,6 +1,5 @@
-using System.Buffers;
+using System.Net.ServerSentEvents;
 using System.Text;
-using System.Text.Json;
 using Actors.Broadcast;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Hosting;
@@ -42,10 +41,10 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
         var events = after is { Run: > 0 } ? group.SubscribeAsync(after, end.Token) : group.ListenAsync(after?.Position, end.Token);
         try
         {
-            await EventStream.WriteAsync(context.Response, events, () => cursor?.ToString(), isResumed, (packet, delivered) =>
+            await EventStream.WriteAsync(context.Response, events, () => cursor?.ToString(), isResumed, delivered =>
             {
                 cursor = delivered.Cursor;
-                Write(packet, delivered);
+                return EventOf(delivered);
             }, end);
         }
         catch (NotKeptException e)
@@ -95,12 +94,9 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
         _ => new Problem(504, "no-answer", $"this node has not delivered the message within {Patience.TotalSeconds} s, because too few members answer; it may still be delivered") { Write = WriteFate.Unknown },
     };
 
-    private static void Write(ArrayBufferWriter<byte> packet, Delivered delivered)
-    {
-        packet.Write(Encoding.UTF8.GetBytes($"id: {delivered.Cursor}\nevent: {(delivered.Missed > 0 ? "missed" : "message")}\ndata: "));
-        using (var json = new Utf8JsonWriter(packet, TextOrBase64.Readable))
+    private static SseItem<string> EventOf(Delivered delivered) =>
+        EventStream.Event(delivered.Missed > 0 ? "missed" : "message", $"{delivered.Cursor}", json =>
         {
-            json.WriteStartObject();
             json.WriteString("origin", delivered.Id.Origin.Node.Value);
             json.WriteNumber("incarnation", delivered.Id.Origin.Incarnation);
             json.WriteNumber("sequence", delivered.Id.Sequence);
@@ -108,9 +104,5 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
                 json.WriteNumber("missed", delivered.Missed);
             else
                 json.WriteBytes("text", delivered.Payload.Span);
-            json.WriteEndObject();
-        }
-
-        packet.Write("\n\n"u8);
-    }
+        });
 }

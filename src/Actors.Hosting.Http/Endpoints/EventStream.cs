@@ -1,5 +1,8 @@
 using System.Buffers;
 using System.Globalization;
+using System.Net.ServerSentEvents;
+using System.Text;
+using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http;
@@ -24,9 +27,11 @@ internal static class EventStream
     /// Writes the events as they come. Events that are ready at the same time share a packet. When none comes, it writes a heartbeat.
     /// </summary>
     /// <param name="place">The present position, for events without content. Null while there is none.</param>
-    /// <param name="write">Writes an event.</param>
+    /// <param name="eventOf">Makes an event. One without data gives only its position.</param>
     /// <param name="isResumed">True when the client resumes. The events may then no longer be kept, and an early error is thrown before the answer begins.</param>
-    public static async Task WriteAsync<T>(HttpResponse response, IAsyncEnumerable<T> events, Func<string?> place, bool isResumed, Action<ArrayBufferWriter<byte>, T> write, CancellationTokenSource end)
+    public static async Task WriteAsync<T>(
+        HttpResponse response, IAsyncEnumerable<T> events, Func<string?> place, bool isResumed, Func<T, SseItem<string>> eventOf,
+        CancellationTokenSource end)
     {
         await using var each = events.GetAsyncEnumerator(end.Token);
         var next = each.MoveNextAsync().AsTask();
@@ -37,17 +42,20 @@ internal static class EventStream
             SetHeaders(response);
             if (HttpMethods.IsHead(response.HttpContext.Request.Method))
                 return;
-            await WriteAsync(response, EmptyEvent(place()), end.Token);
-            var packet = new ArrayBufferWriter<byte>();
+            await SendAsync(response, EmptyEvent(place()), end.Token);
+            using var packet = new MemoryStream();
             while (await NextOrHeartbeatAsync(response, next, place, end.Token))
             {
-                write(packet, each.Current);
+                var item = eventOf(each.Current);
+                if (item.Data.Length > 0)
+                    await SseFormatter.WriteAsync(new[] { item }.ToAsyncEnumerable(), packet, end.Token);
+                else
+                    packet.Write(EmptyEvent(item.EventId));
                 next = each.MoveNextAsync().AsTask();
-                if (next.IsCompleted && packet.WrittenCount < MaxPacketBytes)
+                if (next.IsCompleted && packet.Length < MaxPacketBytes)
                     continue;
-                await response.Body.WriteAsync(packet.WrittenMemory, end.Token);
-                await response.Body.FlushAsync(end.Token);
-                packet.ResetWrittenCount();
+                await SendAsync(response, packet.GetBuffer().AsMemory(0, (int)packet.Length), end.Token);
+                packet.SetLength(0);
             }
         }
         finally
@@ -68,12 +76,34 @@ internal static class EventStream
 
     /// <summary>Tells the client that its next events are no longer kept.</summary>
     public static Task EndCompactedAsync(HttpResponse response, string reason) => response.HasStarted
-        ? WriteAsync(response, $"event: compacted\ndata: {reason}\n\n", response.HttpContext.RequestAborted)
+        ? SendAsync(response, [new SseItem<string>(reason, "compacted")], response.HttpContext.RequestAborted)
         : throw new ProblemException(new Problem(410, "compacted", reason));
 
-    private static async Task WriteAsync(HttpResponse response, string text, CancellationToken end)
+    /// <summary>Sends events at once. Without any, it sends a heartbeat.</summary>
+    public static async Task SendAsync(HttpResponse response, IReadOnlyList<SseItem<string>> events, CancellationToken end)
     {
-        await response.WriteAsync(text, end);
+        using var packet = new MemoryStream();
+        await SseFormatter.WriteAsync(events.ToAsyncEnumerable(), packet, end);
+        await SendAsync(response, events.Count > 0 ? packet.ToArray() : EmptyEvent(null), end);
+    }
+
+    /// <summary>An event whose data is a JSON object.</summary>
+    public static SseItem<string> Event(string type, string id, Action<Utf8JsonWriter> writeMembers)
+    {
+        var data = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(data, TextOrBase64.Readable))
+        {
+            json.WriteStartObject();
+            writeMembers(json);
+            json.WriteEndObject();
+        }
+
+        return new SseItem<string>(Encoding.UTF8.GetString(data.WrittenSpan), type) { EventId = id };
+    }
+
+    private static async Task SendAsync(HttpResponse response, ReadOnlyMemory<byte> packet, CancellationToken end)
+    {
+        await response.Body.WriteAsync(packet, end);
         await response.Body.FlushAsync(end);
     }
 
@@ -91,7 +121,8 @@ internal static class EventStream
             : throw new ProblemException(Problem.BadParameter("Last-Event-ID", "must be the id of an event of this watch, a whole number"));
     }
 
-    private static string EmptyEvent(string? place) => place is null ? ": alive\n\n" : $"id: {place}\n\n";
+    // SseFormatter always writes a field 'data', so a browser would hand this to the page as a message.
+    private static byte[] EmptyEvent(string? place) => Encoding.UTF8.GetBytes(place is null ? ": alive\n\n" : $"id: {place}\n\n");
 
     private static async Task<bool> NextOrHeartbeatAsync(HttpResponse response, Task<bool> next, Func<string?> place, CancellationToken end)
     {
@@ -103,7 +134,7 @@ internal static class EventStream
             }
             catch (TimeoutException)
             {
-                await WriteAsync(response, EmptyEvent(place()), end);
+                await SendAsync(response, EmptyEvent(place()), end);
             }
         }
     }

@@ -1,6 +1,5 @@
-using System.Buffers;
+using System.Net.ServerSentEvents;
 using System.Text;
-using System.Text.Json;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
@@ -30,10 +29,10 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
         // Without a position to resume after, the watch starts at the group's present index. So it shows every write that begins after the answer has begun.
         var start = resume ?? new ShardProgress(await PresentIndexAsync(group, prefix));
         var position = start;
-        await StreamAsync(context, ProbeAsync, Changes, () => $"{position}", isResumed: resume is not null, (packet, change) =>
+        await StreamAsync(context, ProbeAsync, Changes, () => $"{position}", isResumed: resume is not null, change =>
         {
             position = new ShardProgress(change.Revision, position.Index == change.Revision ? position.Seen + 1 : 1, change.More);
-            Write(packet, change, $"{position}");
+            return EventOf(change, $"{position}");
         });
 
         IAsyncEnumerable<KeyValueChange> Changes(CancellationToken end) => group.WatchWithPositionsAsync(prefix, start.ResumeAfter, end)
@@ -54,10 +53,10 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
         }
 
         var position = resume ?? await keyspace.PositionAsync(prefix, context.RequestAborted);
-        await StreamAsync(context, ProbeAsync, Changes, () => position, isResumed: resume is not null, (packet, change) =>
+        await StreamAsync(context, ProbeAsync, Changes, () => position, isResumed: resume is not null, change =>
         {
             position = change.Position;
-            Write(packet, change.Change, position);
+            return EventOf(change.Change, position);
         });
 
         IAsyncEnumerable<KeyspaceChange> Changes(CancellationToken end) => keyspace.WatchAsync(prefix, position, end);
@@ -88,14 +87,14 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
 
     private async Task StreamAsync<T>(
         HttpContext context, Func<Task<Outcome>> probe, Func<CancellationToken, IAsyncEnumerable<T>> changes, Func<string?> place,
-        bool isResumed, Action<ArrayBufferWriter<byte>, T> write)
+        bool isResumed, Func<T, SseItem<string>> eventOf)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
         try
         {
             if (context.Request.Headers[RequireLeader] == "true")
                 _ = EndWhenCutOffAsync(probe, end);
-            await EventStream.WriteAsync(context.Response, changes(end.Token), place, isResumed, write, end);
+            await EventStream.WriteAsync(context.Response, changes(end.Token), place, isResumed, eventOf, end);
         }
         catch (CompactedException e)
         {
@@ -129,27 +128,17 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
         await end.CancelAsync();
     }
 
-    private static void Write(ArrayBufferWriter<byte> packet, KeyValueChange change, string id)
-    {
-        packet.Write(Encoding.UTF8.GetBytes($"id: {id}\n"));
-        if (!change.IsPosition)
+    private static SseItem<string> EventOf(KeyValueChange change, string id) => change.IsPosition
+        ? new SseItem<string>("") { EventId = id }
+        : EventStream.Event(change.Deleted ? "delete" : "put", id, json =>
         {
-            packet.Write(change.Deleted ? "event: delete\ndata: "u8 : "event: put\ndata: "u8);
-            using var json = new Utf8JsonWriter(packet, TextOrBase64.Readable);
-            json.WriteStartObject();
             json.WriteBytes("key", change.Key.Span);
             json.WriteNumber("revision", change.Revision);
             if (!change.Deleted)
                 json.WriteBytes("value", change.Value.Span);
             if (change.More)
                 json.WriteBoolean("more", true);
-            json.WriteEndObject();
-            json.Flush();
-            packet.Write("\n"u8);
-        }
-
-        packet.Write("\n"u8);
-    }
+        });
 
     private static async Task<long> PresentIndexAsync(KeyValueClient group, byte[] prefix)
     {

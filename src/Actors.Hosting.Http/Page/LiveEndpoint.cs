@@ -1,4 +1,4 @@
-using System.Buffers;
+using System.Net.ServerSentEvents;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Hosting;
@@ -77,48 +77,31 @@ internal sealed class LiveEndpoint(
             events.Add("health", new { Name = document.Cluster, document.Weakest, Stuck = stuck, document.Backup, Backlogs = backlogs });
         }
 
-        async Task SendAsync()
-        {
-            await response.Body.WriteAsync(events.Take(), end.Token);
-            await response.Body.FlushAsync(end.Token);
-        }
+        Task SendAsync() => EventStream.SendAsync(response, events.Take(), end.Token);
     }
 
-    /// <summary>Events as text. An event is left out when it is the same as the last one with its name.</summary>
+    /// <summary>An event is left out when it is the same as the last one with its name.</summary>
     private sealed class ChangedEvents
     {
-        private readonly Dictionary<(string Event, string Item), byte[]> _sent = [];
-        private readonly ArrayBufferWriter<byte> _text = new();
+        private readonly Dictionary<(string Event, string Item), string> _sent = [];
+        private List<SseItem<string>> _events = [];
 
-        public void Add<T>(string name, T data) => Add(name, "", JsonSerializer.SerializeToUtf8Bytes(data, JsonSerializerOptions.Web));
+        public void Add<T>(string name, T data) => Add(name, "", JsonSerializer.Serialize(data, JsonSerializerOptions.Web));
 
         /// <summary>Adds an event for each item that has changed.</summary>
         public void AddChanged<T>(string name, IEnumerable<T> items, Func<T, string> key)
         {
             foreach (var item in items)
-                Add(name, key(item), JsonSerializer.SerializeToUtf8Bytes(item, JsonSerializerOptions.Web));
+                Add(name, key(item), JsonSerializer.Serialize(item, JsonSerializerOptions.Web));
         }
 
-        /// <summary>The text since the last call.</summary>
-        public ReadOnlyMemory<byte> Take()
-        {
-            if (_text.WrittenCount == 0)
-                _text.Write(": alive\n\n"u8);
-            var text = _text.WrittenMemory.ToArray();
-            _text.ResetWrittenCount();
-            return text;
-        }
+        /// <summary>The events since the last call.</summary>
+        public List<SseItem<string>> Take() => Interlocked.Exchange(ref _events, []);
 
-        private void Add(string name, string item, byte[] data)
+        private void Add(string name, string item, string data)
         {
-            if (_sent.TryGetValue((name, item), out var last) && last.AsSpan().SequenceEqual(data))
-                return;
-            _sent[(name, item)] = data;
-            _text.Write("event: "u8);
-            _text.Write(System.Text.Encoding.ASCII.GetBytes(name));
-            _text.Write("\ndata: "u8);
-            _text.Write(data);      // compact JSON has no line ends
-            _text.Write("\n\n"u8);
+            if (_sent.GetValueOrDefault((name, item)) != data)
+                _events.Add(new SseItem<string>(_sent[(name, item)] = data, name));
         }
     }
 }

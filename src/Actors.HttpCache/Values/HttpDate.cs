@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Actors.HttpCache.Values;
 
 /// <summary>Dates in the three formats of RFC 9110, section 5.6.7, in any letter case.</summary>
+/// <remarks>The parser of ASP.NET Core takes further formats, but such an <c>Expires</c> must count as past (RFC 9111, 5.3).</remarks>
 internal static class HttpDate
 {
     private static readonly string[] Formats = [", dd MMM yyyy HH:mm:ss 'GMT'", ", dd-MMM-yy HH:mm:ss 'GMT'", " MMM d HH:mm:ss yyyy", " MMM  d HH:mm:ss yyyy"];

@@ -20,8 +20,8 @@ internal sealed class SelfWatch(IMembers members, AdaptiveTimeout times)
     /// <remarks>Later members do not count. Otherwise two newcomers would vouch for each other.</remarks>
     public bool IsHalfJoined => MembersWith(JoinAck.Missing).Any() && MembersWith(JoinAck.Given).All(members.IsUnheard);
 
-    /// <summary>True when all earlier members have gone. No gossip can tell this one of the members that they have admitted.</summary>
-    public bool IsOrphan => _wasWelcomed && !MembersWith(JoinAck.Missing).Any() && !MembersWith(JoinAck.Given).Any();
+    /// <summary>True when all earlier members have gone, or this one is alone. No gossip can tell it of further members.</summary>
+    public bool IsOrphan => IsAlone || (_wasWelcomed && !MembersWith(JoinAck.Missing).Any() && !MembersWith(JoinAck.Given).Any());
 
     /// <summary>Why this process must end and join again; usually null.</summary>
     public string? Overdue
@@ -35,6 +35,9 @@ internal sealed class SelfWatch(IMembers members, AdaptiveTimeout times)
             return null;
         }
     }
+
+    // A newcomer may learn of itself before it learns of the others, but it is still joining then.
+    private bool IsAlone => members.All is { Count: 1 } all && all.TryGetValue(members.Self, out var self) && !self.IsJoining;
 
     /// <param name="passed">See <see cref="AdaptiveTimeout.OnTick"/>.</param>
     /// <param name="hasBrokenLink">True while the roster has one. Akka does not tell a member that others miss it.</param>

@@ -102,6 +102,20 @@ public sealed class LeaseRenewerTests
         Assert.Equal(Newcomer, _renewer.YieldedTo);
     }
 
+    [Theory]
+    [InlineData(MemberStatus.Up, false, Other)]
+    [InlineData(MemberStatus.Up, true, null)]
+    [InlineData(MemberStatus.Joining, false, null)]
+    public async Task A_founder_that_is_alone_yields_to_a_living_stranger_at_once(MemberStatus status, bool holdsJournal, string? yieldsTo)
+    {
+        (_world.Members[Self], _world.HoldsJournal) = (new SeenMember(HasCall: true, status), holdsJournal);
+        await EnrolAsync(Other);
+
+        await RunBesideAsync([Other], seconds: 2);
+
+        Assert.Equal(yieldsTo, _renewer.YieldedTo);
+    }
+
     // The renewer gets no ticks here, so no time limit ends it first.
     [Theory]
     [InlineData(MemberStatus.Joining)]

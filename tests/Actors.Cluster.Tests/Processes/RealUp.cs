@@ -9,6 +9,9 @@ internal sealed partial class RealUp : IDisposable
 {
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(40);
 
+    /// <summary>So many nodes keep two cores busy with the runtime's own work, and a test ends before that is repaid.</summary>
+    private const int Crowd = 10;
+
     private readonly LoggedProcess _process;
     private readonly HttpNode[] _nodes;
     private readonly string _folder;
@@ -31,6 +34,11 @@ internal sealed partial class RealUp : IDisposable
         _nodes = [.. Urls.Select(url => new HttpNode(url, null))];
         string[] arguments = ["up", "--port", FormattableString.Invariant($"{port}"), "--http-port", FormattableString.Invariant($"{http}")];
         _process = new LoggedProcess([.. _program, .. arguments, .. data is null ? Array.Empty<string>() : ["--data", data], .. config is null ? Array.Empty<string>() : ["--config", config]], Path.Combine(folder, "up.log"), folder);
+        if (count >= Crowd)
+        {
+            _process.Variables["DOTNET_TC_CallCountingDelayMs"] = "100000";     // hexadecimal: no method is counted and compiled again
+            _process.Variables["DOTNET_EnableWriteXorExecute"] = "0";           // it maps memory for each piece of new code
+        }
     }
 
     /// <summary>Runs a test on a cluster that is up, and prints what <c>up</c> and its nodes said when it fails.</summary>

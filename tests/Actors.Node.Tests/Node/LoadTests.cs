@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
-using Actors.Node.Commands;
 using Actors.Replication;
 
 namespace Actors.Tests.NodeTests;

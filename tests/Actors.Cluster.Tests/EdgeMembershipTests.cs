@@ -109,7 +109,7 @@ public sealed class EdgeMembershipTests(ITestOutputHelper output)
     [LongFact]
     public async Task A_fixed_list_of_the_last_release_is_upgraded_changes_to_seeds_and_then_gains_and_loses_an_edge()
     {
-        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.Third);
+        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.Latest);
         using var folder = new Scratch();
         string[] nodes = ["e1", "n1", "e2"];
         using var network = new SeededEdges(folder) { Listed = nodes };

@@ -82,17 +82,10 @@ public partial class JoiningTests(ITestOutputHelper output)
         await cluster.WholeAsync();
     });
 
-    [LongTheory]
-    [InlineData(ReleasedCommit.First)]
-    [InlineData(ReleasedCommit.Second)]
-    [InlineData(ReleasedCommit.Third)]
-    [InlineData(ReleasedCommit.Fourth)]
-    [InlineData(ReleasedCommit.Fifth)]
-    [InlineData(ReleasedCommit.Sixth)]
-    [InlineData(ReleasedCommit.Seventh)]
-    public async Task In_a_rolling_upgrade_each_node_joins_the_running_ones(string release)
+    [LongFact]
+    public async Task In_a_rolling_upgrade_each_node_joins_the_running_ones()
     {
-        var released = await ReleasedCommit.BuildAsync(release);
+        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.Latest);
         await WithJoinedAsync(async cluster =>
         {
             foreach (var node in cluster.Nodes)

@@ -41,13 +41,10 @@ public sealed class RegionTests(ITestOutputHelper output)
             await nodes[4].Http.ReadyAsync();
             Assert.Equal(409, (await first.Http.SendAsync(HttpMethod.Put, $"{Keys}/us/bob", "1")).Status);
 
-            await RestartAsync(first, NodeBuild.Current);
-            await RealCluster.UntilAsync("the closing is refused", async () =>
-                (await first.CommandAsync("regions", "close", "us")).Error.Contains("finish the upgrade first") ? first : null);
-            await RestartAsync(first, released);
             await PutAsync(first, "eu/ann");
-            foreach (var node in nodes)
-                await RestartAsync(node, NodeBuild.Current);
+            await Task.WhenAll(nodes.Select(node => node.TerminateAsync(StopLimit)));
+            nodes.ForEach(node => node.Start(NodeBuild.Current));
+            await Task.WhenAll(nodes.Select(node => node.Http.ReadyAsync()));
             await PutAsync(first, "us/bob");
 
             await KeepKeyWithoutRegionAsync(first, cluster.PathOf("backups"));
@@ -101,13 +98,6 @@ public sealed class RegionTests(ITestOutputHelper output)
         Assert.Contains("is closed", (await node.Http.SendAsync(HttpMethod.Put, $"{Keys}/us/bob", "1")).Body);
         await node.CommandAsync("regions", "open", "us").SucceedsAsync("region us is open");
         Assert.Equal("region-not-found", (await node.Http.SendAsync(HttpMethod.Post, "/v1/regions/su/close")).Code);
-    }
-
-    private static async Task RestartAsync(RealNode node, NodeBuild build)
-    {
-        await node.TerminateAsync(StopLimit);
-        node.Start(build);
-        await node.Http.ReadyAsync();
     }
 
     private static async Task PutAsync(RealNode node, string key) => await RealCluster.UntilAsync($"{node} writes {key}", async () =>

@@ -74,6 +74,9 @@ internal static class GroupLevel
     public const int Regions = 7;
     public const int EqualKeys = 8;
 
+    /// <summary>The highest level of <see cref="ReleaseVersions.OldestPeer"/>. So every node knows it.</summary>
+    public const int Base = Regions;
+
     public const int Newest = EqualKeys;
 
     /// <exception cref="InvariantViolation">This program does not know <paramref name="level"/>.</exception>

@@ -119,9 +119,9 @@ public sealed class BackupCommandsTests(ITestOutputHelper output) : IDisposable
     }
 
     [LongFact]
-    public async Task The_third_release_and_this_version_take_turns_on_one_target()
+    public async Task The_last_release_and_this_version_take_turns_on_one_target()
     {
-        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.Third);
+        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.Latest);
         await RealCluster.WithAsync(output, build: released, test: async cluster =>
         {
             var (legacy, node, current) = (cluster.Nodes[0], cluster.Nodes[1], NodeBuild.Current);
@@ -162,34 +162,6 @@ public sealed class BackupCommandsTests(ITestOutputHelper output) : IDisposable
         await node.CommandAsync([.. restore, $"{time:O}"]).SucceedsAsync("restored 20 keys");
         await RequireValuesAsync(node, "/v1/groups/copy");
     });
-
-    [LongFact]
-    public async Task The_tool_of_the_fourth_release_makes_and_restores_full_backups_and_removes_no_parent()
-    {
-        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.Fourth);
-        await WithNodeAsync(Increments, async node =>
-        {
-            await FillAsync(node);
-            await NextPointTimeAsync(node);
-            var first = Assert.Single(await new BackupRepository(new FolderTarget(Target)).ListAsync());
-            await RunAsync("backup", "--all", "--at", node.Http.Url);
-            await NextPointTimeAsync(node);
-
-            await RunAsync("backup", "--all", "--to", Target, "--keep", "0.001s", "--at", node.Http.Url);
-
-            Assert.StartsWith($"{first.Id}  good", (await node.CommandAsync("backups", "check", Target).SucceedsAsync()).Output);
-            Assert.Equal(3, (await RunAsync("backups", "check", Target)).Output.TrimEnd().Split('\n').Length);
-            await RunAsync("restore", "--group", "default", "--as", "copy", "--from", Target, "--at", node.Http.Url);
-            await RequireValuesAsync(node, "/v1/groups/copy");
-
-            await node.CommandAsync("backup", "--all", "--to", Target, "--keep", "0.001s").SucceedsAsync();
-            Assert.Single(Directory.GetDirectories(Path.Combine(Target, first.ClusterId, "increments")));
-            Assert.Contains(" increments", (await node.CommandAsync("backups", "check", Target).SucceedsAsync()).Output);
-        });
-
-        Task<CommandResult> RunAsync(params string[] words) =>
-            NodeProgram.RunAsync([.. released.CommandLine, .. words], _scratch.Path).SucceedsAsync();
-    }
 
     [LongFact]
     public async Task The_page_shows_the_span_of_the_increments()

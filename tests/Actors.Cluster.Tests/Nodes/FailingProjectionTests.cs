@@ -65,36 +65,6 @@ public sealed class FailingProjectionTests(ITestOutputHelper output)
             (await old.System.GetProjections().StatusAsync("mails")).Slices[0] is { State: ProjectionState.Running } slice ? slice : null);
     });
 
-    [LongFact]
-    public Task A_projection_runs_through_a_rolling_upgrade_and_then_gets_its_skip() => SeededCluster.WithAsync(output, "", async cluster =>
-    {
-        SourceTree.NeedsHistory(ReleasedCommit.Third);
-        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.Third);
-        RealNode[] nodes = [cluster.Start("n1", build: released), cluster.Start("n2", build: released), cluster.Start("n3")];
-        await Task.WhenAll(nodes.Select(node => node.Http.ReadyAsync()));
-        await using var application = await StartAsync<OldMails>(cluster);
-        var admin = application.System.GetProjections();
-        await application.AddAsync("ann", "tea");
-        await application.System.WaitForProjectionAsync("mails", "cart-ann", Limit);
-        await application.AddAsync("ann", "coupon");
-        await RealCluster.UntilAsync("it stops", async () =>
-            (await admin.StatusAsync("mails")).Slices[0] is { State: ProjectionState.Stopped, WillRetry: false } slice ? slice : null);
-        string[] skip = ["projections", "skip", "mails", "cart-ann", "2"];
-        await nodes[2].CommandAsync(skip).FailsInOneLineAsync(1, "when all nodes have run Actors ");
-        await nodes[2].CommandAsync("verify", "--group", "projections").SucceedsAsync();
-
-        foreach (var node in nodes[..2])
-        {
-            await node.TerminateAsync(Limit);
-            node.Start(NodeBuild.Current);
-            await node.Http.ReadyAsync();
-        }
-
-        await RealCluster.UntilAsync("the order is taken", async () => (await nodes[2].CommandAsync(skip)).ExitCode == 0 ? "" : null);
-        await application.System.WaitForProjectionAsync("mails", "cart-ann", Limit);
-        await nodes[2].CommandAsync("verify", "--group", "projections").SucceedsAsync();
-    });
-
     private static Task<ClientApplication> StartAsync<T>(SeededCluster cluster) where T : class, IProjection =>
         ClientApplication.StartAsync(cluster.ClientSettings, akka => akka
             .WithReplicatedPersistence()

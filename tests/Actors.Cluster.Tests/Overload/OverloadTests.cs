@@ -59,9 +59,9 @@ public sealed class OverloadTests(ITestOutputHelper output) : IDisposable
     [LongTheory]
     [InlineData(1, FrontEnd)]
     [InlineData(2, 3)]
-    public async Task Processes_of_0_4_0_work_on_both_sides_of_a_connection(int one, int other)
+    public async Task Processes_of_the_last_release_work_on_both_sides_of_a_connection(int one, int other)
     {
-        var released = await ReleasedCommit.BuildMarketAsync(ReleasedCommit.Sixth);
+        var released = await ReleasedCommit.BuildMarketAsync(ReleasedCommit.Latest);
         await _market.WithLogsAsync(output, async () =>
         {
             foreach (var process in Processes)

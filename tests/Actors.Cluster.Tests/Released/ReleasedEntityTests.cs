@@ -18,12 +18,11 @@ public sealed class ReleasedEntityTests(ITestOutputHelper output) : IDisposable
     private readonly EntityBankBuild _current = new();
     private readonly List<(WalletRequest Request, string Token, string Answer)> _answered = [];
 
-    [LongTheory]
-    [InlineData(ReleasedCommit.Sixth, 8)]
-    [InlineData(ReleasedCommit.Seventh, 9)]
-    public async Task A_rolling_upgrade_keeps_the_events_receipts_and_messages_of_entities(string release, int releasedLevel)
+    [LongFact]
+    public async Task A_rolling_upgrade_keeps_the_events_receipts_and_messages_of_entities()
     {
-        await _released.CompileAsync(await ReleasedCommit.BuildBankAsync(release));
+        const int ReleasedLevel = 9;
+        await _released.CompileAsync(await ReleasedCommit.BuildBankAsync(ReleasedCommit.Latest));
         await _current.InitializeAsync();
         using var bank = new ReleasedBank(_released.CommandLine, _scratch.Path, count: 3, settings: "", output);
         await WorkAsync(bank);
@@ -33,7 +32,7 @@ public sealed class ReleasedEntityTests(ITestOutputHelper output) : IDisposable
         {
             bank.Restart(node, build.CommandLine);
             await WorkAsync(bank);
-            Assert.Equal([releasedLevel, releasedLevel], await bank.LevelsAsync());
+            Assert.Equal([ReleasedLevel, ReleasedLevel], await bank.LevelsAsync());
         }
 
         bank.Restart(node: 2, _current.CommandLine);

@@ -10,7 +10,7 @@ public sealed class ReleasedErasureTests(ITestOutputHelper output) : IDisposable
     private const int ClientNode = 4;
     private const int Members = 24;
 
-    /// <summary>A timer with this delay in seconds waits through the roll-out.</summary>
+    /// <summary>A timer with this delay in seconds waits through the upgrade.</summary>
     private const int Tomorrow = 86_400;
 
     private static readonly string Current = typeof(ErasingClubProgram).Assembly.Location;
@@ -20,7 +20,7 @@ public sealed class ReleasedErasureTests(ITestOutputHelper output) : IDisposable
     private readonly List<string> _lines = [];
 
     [LongFact]
-    public async Task An_erasure_is_refused_until_the_last_member_of_0_4_0_has_gone()
+    public async Task After_a_full_stop_an_erasure_removes_what_0_4_0_has_stored()
     {
         var released = await ReleasedCommit.BuildClubAsync(ReleasedCommit.Sixth);
         await _club.WithLogsAsync(output, async () =>
@@ -32,17 +32,10 @@ public sealed class ReleasedErasureTests(ITestOutputHelper output) : IDisposable
             _lines.Add("waiting");
             await RequestAsync(HttpMethod.Post, "/watches/watcher/end");
 
+            foreach (var process in (int[])[ClientNode, 3, 2, 1])
+                await _club.StopAsync(process);
             _club.Arguments = ["club"];
-            await _club.RollOutAsync(Current, 1, 2);
-            await RequireRefusalsAsync("an erasure needs level 9 of group 'persistence': start all nodes with ");
-            await AddLinesAsync("below-the-level");
-
-            await _club.RollOutAsync(Current, 3);
-            await RequireRefusalsAsync(" on all members: upgrade ");
-            await AddLinesAsync("beside-a-client");
-
-            await _club.StopAsync(ClientNode);
-            await _club.StartAsync(Current, ClientNode);
+            await _club.StartAsync(Current, 1, 2, 3, ClientNode);
             await AddLinesAsync("new");
             await RequireErasureAsync(erased: Ids[0], kept: Ids[1]);
         });
@@ -58,21 +51,6 @@ public sealed class ReleasedErasureTests(ITestOutputHelper output) : IDisposable
             await RequestAsync(HttpMethod.Post, $"/members/{id}/{text}?user=eve");
         foreach (var id in Ids)
             await RequireLinesAsync(id, _lines);
-    }
-
-    private async Task RequireRefusalsAsync(string reason)
-    {
-        var refusal = await RealCluster.UntilAsync($"a refusal says \"{reason}\"", async () =>
-        {
-            List<Answer> answers = [];
-            foreach (var id in Ids)
-                answers.Add(await SendAsync(HttpMethod.Delete, $"/members/{id}"));
-
-            // An old member does not know the type of the request, which gives 500.
-            Assert.All(answers, answer => Assert.True(answer.Status is 500 or 503, $"{answer}"));
-            return answers.Find(answer => answer.Status == 503 && answer.Body.Contains(reason, StringComparison.Ordinal));
-        });
-        output.WriteLine(refusal.Body);
     }
 
     private async Task RequireErasureAsync(string erased, string kept)

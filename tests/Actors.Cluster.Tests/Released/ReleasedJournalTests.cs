@@ -11,7 +11,6 @@ public sealed class ReleasedJournalTests(ITestOutputHelper output) : IDisposable
 {
     private const int Carts = 12;
     private static readonly string[] Current = [.. Program.CommandLine, "carts"];
-    private static readonly string[] CurrentInOldForm = [.. Program.CommandLine, "carts-in-old-form"];
 
     private readonly Scratch _scratch = new();
     private readonly int[] _ports = Ports.Free(3);
@@ -32,22 +31,15 @@ public sealed class ReleasedJournalTests(ITestOutputHelper output) : IDisposable
             Assert.Equal($"{expected[cart]} plums", await nodes[cart % 3].AskAsync($"add {cart} plums"));
     }
 
-    [LongTheory]
-    [InlineData(ReleasedCommit.Second)]
-    [InlineData(ReleasedCommit.Third)]
-    [InlineData(ReleasedCommit.Fourth)]
-    [InlineData(ReleasedCommit.Fifth)]
-    [InlineData(ReleasedCommit.Sixth)]
-    [InlineData(ReleasedCommit.Seventh)]
-    public async Task A_rolling_upgrade_keeps_every_confirmed_event(string release)
+    [LongFact]
+    public async Task A_rolling_upgrade_keeps_every_confirmed_event()
     {
         var items = new List<string>();
-        StartAll([NodeProgram.DotNet, "exec", await ReleasedCommit.BuildCartsAsync(release)], _scratch.Path);
+        StartAll([NodeProgram.DotNet, "exec", await ReleasedCommit.BuildCartsAsync(ReleasedCommit.Latest)], _scratch.Path);
         await AddAtEachNodeAsync();
-        var readsDeclaredNames = release is not (ReleasedCommit.Second or ReleasedCommit.Third);
         for (var node = 0; node < _nodes.Length; node++)
         {
-            Start(node, readsDeclaredNames ? Current : CurrentInOldForm, _scratch.Path);
+            Start(node, Current, _scratch.Path);
             await AddAtEachNodeAsync();
             await RequireAllItemsAsync(_nodes[node]!);
         }

@@ -12,14 +12,8 @@ public class RollingUpgradeTests(ITestOutputHelper output)
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(40);
 
     /// <summary>Old and new nodes also move a range between them.</summary>
-    [LongTheory]
-    [InlineData(ReleasedCommit.Second)]
-    [InlineData(ReleasedCommit.Third)]
-    [InlineData(ReleasedCommit.Fourth)]
-    [InlineData(ReleasedCommit.Fifth)]
-    [InlineData(ReleasedCommit.Sixth)]
-    [InlineData(ReleasedCommit.Seventh)]
-    public async Task A_keyspace_is_split_during_a_rolling_upgrade_and_loses_nothing(string release) => await RealCluster.WithAsync(
+    [LongFact]
+    public async Task A_keyspace_is_split_during_a_rolling_upgrade_and_loses_nothing() => await RealCluster.WithAsync(
         output,
         async cluster =>
         {
@@ -44,32 +38,18 @@ public class RollingUpgradeTests(ITestOutputHelper output)
             });
         },
         settings: Orders,
-        build: await ReleasedCommit.BuildAsync(release));
+        build: await ReleasedCommit.BuildAsync(ReleasedCommit.Latest));
 
     [SkippableFact, Gate]
-    public Task A_rolling_upgrade_from_the_latest_release_loses_nothing() =>
-        A_rolling_upgrade_under_load_loses_nothing_and_applies_nothing_twice(ReleasedCommit.Latest, links: 0);
+    public Task A_rolling_upgrade_from_the_latest_release_loses_nothing() => UpgradeUnderLoadAsync(links: 0);
 
-    /// <param name="release">The commit that the nodes run at first.</param>
+    [LongFact]
+    public Task A_rolling_upgrade_of_a_chain_loses_nothing() => UpgradeUnderLoadAsync(links: 5);
+
     /// <param name="links">The length of the chain; 0 for primary and backups.</param>
-    [LongTheory]
-    [InlineData(ReleasedCommit.First, 0)]
-    [InlineData(ReleasedCommit.First, 5)]
-    [InlineData(ReleasedCommit.Second, 0)]
-    [InlineData(ReleasedCommit.Second, 5)]
-    [InlineData(ReleasedCommit.Third, 0)]
-    [InlineData(ReleasedCommit.Third, 5)]
-    [InlineData(ReleasedCommit.Fourth, 0)]
-    [InlineData(ReleasedCommit.Fourth, 5)]
-    [InlineData(ReleasedCommit.Fifth, 0)]
-    [InlineData(ReleasedCommit.Fifth, 5)]
-    [InlineData(ReleasedCommit.Sixth, 0)]
-    [InlineData(ReleasedCommit.Sixth, 5)]
-    [InlineData(ReleasedCommit.Seventh, 5)]
-    public async Task A_rolling_upgrade_under_load_loses_nothing_and_applies_nothing_twice(string release, int links)
+    private async Task UpgradeUnderLoadAsync(int links)
     {
-        var released = await ReleasedCommit.BuildAsync(release);
-        var isFirst = release == ReleasedCommit.First;      // which cannot change a protocol
+        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.Latest);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = Timeout.InfiniteTimeSpan };
         var messages = new List<string>();
         await Workload.RunAsync(output, async (cluster, work) =>
@@ -79,14 +59,12 @@ public class RollingUpgradeTests(ITestOutputHelper output)
             {
                 Assert.Equal(0, await node.TerminateAsync(StopLimit));
                 await work.ProgressAsync();
-                await File.AppendAllTextAsync(node.ConfigFile, $"\n{Orders}\n");      // the first release does not know this setting
+                await File.AppendAllTextAsync(node.ConfigFile, $"\n{Orders}\n");
                 node.Start(NodeBuild.Current);
                 output.WriteLine($"{node} is upgraded; the primary or head is {await cluster.WholeAsync()}");
                 await work.ProgressAsync();
                 if (links == 0)
                     await LeadAsync(node);      // the new program orders what the old one must understand
-                else if (isFirst && node == cluster.Nodes[^2])
-                    Assert.Equal(409, (await node.Http.SendAsync(HttpMethod.Post, "/v1/groups/default/change?protocol=primary-backup")).Status);
                 await BroadcastAsync($"{node} is new");
                 await ReadRecentAsync(node);
                 await node.CommandAsync("verify").SucceedsAsync();
@@ -118,7 +96,6 @@ public class RollingUpgradeTests(ITestOutputHelper output)
                 await work.ProgressAsync();
             }
 
-            // The age is unknown while it depends on an old node. A read with a limit then asks the leader.
             static async Task ReadRecentAsync(RealNode node)
             {
                 await RealCluster.UntilAsync($"a write at {node}", async () =>

@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace Actors.Cluster.Tests.Soak;
 
 /// <summary>
-/// Runs all features together under random faults, and upgrades the nodes from the first release on the way. See README.md here.
+/// Runs all features together under random faults, and upgrades the nodes from the last release on the way. See README.md here.
 /// </summary>
 internal sealed class SoakRun(Deployment machines, Prometheus prometheus, ChangingSite site, int seed, CancellationToken cancel)
 {
@@ -28,7 +28,7 @@ internal sealed class SoakRun(Deployment machines, Prometheus prometheus, Changi
             return false;
         }
 
-        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.First);
+        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.Latest);
         var folder = Directory.CreateTempSubdirectory("actors-soak-").FullName;
         Report.WriteLine($"seed {seed}, {minutes} minutes; the logs are in {folder}");
         using var cancel = new CancellationTokenSource();

@@ -43,11 +43,14 @@ public sealed class RootCodecTests
     {
         var greeting = any.Greeting();
         var bytes = RootFields.Encode(greeting.Write);
-        var released = RootFields.Encode((greeting with { Handshake = null }).Write).Length - sizeof(int);
-        var length = (released + 1 + any.Below(bytes.Length - 1)) % bytes.Length;
+        var beforeRelease = RootFields.Encode((greeting with { Release = null }).Write).Length - sizeof(int);
+        var beforeHandshake = RootFields.Encode((greeting with { Handshake = null, Release = null }).Write).Length - (2 * sizeof(int));
+        var lengths = Enumerable.Range(0, bytes.Length).Except([beforeRelease, beforeHandshake]).ToList();
+        var length = lengths[any.Below(lengths.Count)];
 
         Assert.Throws<MalformedException>(() => RootFields.Decode(bytes.AsMemory(0, length), Greeting.Read));
-        Assert.Null(RootFields.Decode(bytes.AsMemory(0, released), Greeting.Read).Handshake);
+        Assert.Null(RootFields.Decode(bytes.AsMemory(0, beforeRelease), Greeting.Read).Release);
+        Assert.Null(RootFields.Decode(bytes.AsMemory(0, beforeHandshake), Greeting.Read).Handshake);
     });
 
     [Fact]
@@ -107,6 +110,7 @@ public sealed class RootCodecTests
             Page = Flag() ? new RootPage(Number(), Number(), Flag(), Some(Row)) : null,
             Report = Flag() ? Report() : null,
             Handshake = Flag() ? new(Folder().Value, Some(Number)) { Verdict = Word<Verdict>(), Rival = Flag() ? Card() : null } : null,
+            Release = Flag() ? new Version(Below(3), Below(20), Below(20)) : null,
         };
 
         public RootRow Row()

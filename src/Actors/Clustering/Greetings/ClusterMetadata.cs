@@ -41,7 +41,7 @@ internal sealed class ClusterMetadata(ILocalGroups self, LocalRoot local, Greete
 
     private async Task<IEnumerable<ReplicaStatus>> AskAllNodesAsync()
     {
-        // A released node does not know the root.
+        // A node without the id of its cluster does not know the root.
         IEnumerable<GroupId> groups = Local.Copy.Cluster.IsSettled ? [ReservedGroups.Root] : [ReservedGroups.Root, .. Local.Replicas.Keys];
         return (await Task.WhenAll(groups.Select(StatusAsync)).ConfigureAwait(false)).SelectMany(replicas => replicas);
     }

@@ -13,7 +13,7 @@ internal sealed partial class Greeter
     private string? _objection;
     private TimeSpan? _firstContactAt;
 
-    /// <summary>True while the original may still answer. Released nodes, empty nodes and clients cannot judge, so they wait.</summary>
+    /// <summary>True while the original may still answer. Empty nodes and clients cannot judge, so they wait.</summary>
     /// <remarks>The time counts from the first message of another process, because a busy machine needs seconds to connect.</remarks>
     private bool IsOnProbation => _admission.FormerAddress is { } former
         && !_local.IsRegistered && Now - (_firstContactAt ?? Now) < AddressClaims.Timeout && !Network.HasClosed(former);
@@ -31,6 +31,8 @@ internal sealed partial class Greeter
             Probe(former);
         AskForAdmission();
         ProbeClaims();
+        foreach (var refused in _local.Nodes.Select(Network.AddressOf).OfType<string>().Where(_releases.IsRefused))
+            Probe(refused);     // it may be upgraded by now
     }
 
     private void AskForAdmission()
@@ -47,7 +49,6 @@ internal sealed partial class Greeter
 
     private void ProbeClaims() => _claims.TakeProbes(Now).ForEach(Probe);
 
-    // A released node answers a greeting without an id, and takes nothing from it.
     private void Probe(string address) => Send(Network.At(address), Bare with { Id = 0, Cursor = _local.Copy.Cursor });
 
     /// <summary>The answer to a process that this node must not listen to; null for one that is admitted.</summary>
@@ -65,7 +66,7 @@ internal sealed partial class Greeter
             return null;
         if (verdict is Verdict.Duplicate && _loggedDuplicates.Count < RootRules.MaxNodes && _loggedDuplicates.Add(other.From.Address))
             _parts.Log.Warning("the process at {0} is ignored: {1} runs at {2}", other.From.Address, other.From.Name, rival!.Address);
-        var needsAddresses = verdict is Verdict.Pending && other is { Searches: true, Handshake: not null };
+        var needsAddresses = verdict is Verdict.Pending && other.Searches;
         return Bare with
         {
             Cursor = copy.Cursor,
@@ -85,7 +86,7 @@ internal sealed partial class Greeter
 
         if (Reject(answer) is not null)
             return;
-        var verdict = answer.Handshake?.Verdict ?? (IsOnProbation ? Verdict.Pending : Verdict.Admitted);
+        var verdict = answer.Handshake?.Verdict ?? Verdict.Pending;
         if (answer.Handshake?.Rival is { } rival)
         {
             OnObjection(from, verdict, rival);

@@ -45,8 +45,20 @@ internal sealed partial class Greeter
         var awaited = _first.Awaited.Nodes;
         var addresses = Seeds.Union(_book.Cards.Where(card => awaited.Contains(card.Name)).Select(card => card.Address)).ToList();
         addresses.ForEach(address => Search(address));
+        if (_local.IsReleased)
+            AskSilentNodes(awaited);
         DrawIfDue();
         return addresses.Count;
+    }
+
+    private void AskSilentNodes(IEnumerable<NodeId> awaited)
+    {
+        var groups = _local.Replicas.Keys.Take(3).ToList();
+        foreach (var node in awaited.Where(node => !_first.HasHeard(node, Now)))
+        {
+            if (Network.AddressOf(node) is { } address)
+                groups.ForEach(group => _releases.AskSilent(node, address, group));
+        }
     }
 
     private Greeting AnswerWithoutId(Greeting greeting)

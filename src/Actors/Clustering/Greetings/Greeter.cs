@@ -35,6 +35,7 @@ internal sealed partial class Greeter
     private readonly Random _random;
     private readonly AddressBook _book;
     private readonly Admission _admission;
+    private readonly PeerReleases _releases;
     private readonly OwnReport _report;
     private readonly TimeSpan _start;
     private readonly Queue<(long Save, Action Act)> _afterSave = [];
@@ -56,6 +57,7 @@ internal sealed partial class Greeter
         _admission = new Admission(local, store);
         _claims = new AddressClaims(local, store, _book, Network, () => _number);
         _gate = new PeerGate(node.Id, Network, _admission.HasMoved);
+        _releases = new PeerReleases(_gate, AskStatus, parts.Log);
         _report = new OwnReport(local, store, _random, parts.Disk?.Volume);
         _first = new FirstStart(local, _settings, store, Now);
         _hadData = local.IsReleased;
@@ -93,6 +95,7 @@ internal sealed partial class Greeter
     private Greeting Bare => new(_parts.Disk!.Cluster, _local.Identity?.Id ?? 0, _local.Card)
     {
         Handshake = _local.Identity is { } identity ? new Handshake(identity.Id, _admission.Lineage) : null,
+        Release = _settings.Release,
     };
 
     /// <summary>Begins to greet. The actor of the replicas must exist.</summary>
@@ -205,7 +208,8 @@ internal sealed partial class Greeter
 
     private void Describe()
     {
-        var condition = _local.Refusal ?? (_local.Identity is null ? _whyKeptOut ?? _first.Describe(Now) : RootCondition());
+        var condition = _local.Refusal ?? (_local.IsCurrent ? null : _releases.RefusalAt(Now))
+            ?? (_local.Identity is null ? _whyKeptOut ?? _first.Describe(Now) : RootCondition());
         if (condition != _local.Condition)
             (_local.Condition, _logAt) = (condition, condition.Length == 0 || _local.Refusal is not null ? null : Now + LogAfter);
     }
@@ -245,6 +249,12 @@ internal sealed partial class Greeter
         AfterSave(() => to.Tell(message, ActorRefs.NoSender));
     }
 
+    private long AskStatus(string address, GroupId group)
+    {
+        Network.At(address).Tell(new StatusRequest(group, _replyTo!, ++_number), ActorRefs.NoSender);
+        return _number;
+    }
+
     private void OnRequest(Requests m)
     {
         if (m.Items is not [var item] || Read(item.Payload) is not { } greeting || _local.Refusal is not null || _isAgreeing)
@@ -252,7 +262,10 @@ internal sealed partial class Greeter
         NoteContact(greeting.From);
         if (_gate.IsShut || (greeting.Handshake is null && IsOnProbation))
             return;
-        var answer = IsStranger(greeting) ? Bare : _local.Identity is null ? AnswerWithoutId(greeting) : AnswerWithId(greeting, m.Number);
+        var isStranger = IsStranger(greeting);
+        if (!isStranger && !IsPeer(greeting))
+            return;
+        var answer = isStranger ? Bare : _local.Identity is null ? AnswerWithoutId(greeting) : AnswerWithId(greeting, m.Number);
         AfterSave(() => Answer(m, answer.Write));
     }
 
@@ -278,9 +291,10 @@ internal sealed partial class Greeter
         Save();     // the answer may have proven a clone
         if (IsStranger(answer) || _isAgreeing)
             return;
-        if (_local.Identity is null)
+        var isAccepted = IsPeer(answer);
+        if (isAccepted && _local.Identity is null)
             OnAnswerWithoutId(answer, m.Number);
-        else if (answer.Id != 0)
+        else if (isAccepted && answer.Id != 0)
             OnAnswerWithId(answer);
         Refuse(_admission.WhySecond(answer));
     }
@@ -290,6 +304,8 @@ internal sealed partial class Greeter
         var greeting = RootFields.Decode(bytes, Greeting.Read);
         return greeting.Cluster == _parts.Disk!.Cluster ? greeting with { Id = greeting.Handshake?.ClusterId ?? greeting.Id } : null;
     }
+
+    private bool IsPeer(Greeting other) => other.From.IsSameRun(_local.Card) || _releases.Accepts(other, Now);
 
     private bool IsStranger(Greeting other)
     {
@@ -357,6 +373,7 @@ internal sealed partial class Greeter
                     case Requests { Items: [{ Kind: Visit.Kind }] } m: greeter.OnVisit(m); break;
                     case Requests m: greeter.OnRequest(m); break;
                     case Replies m: greeter.OnReply(m); break;
+                    case StatusReply m: greeter._releases.OnStatus(m, greeter.Now); break;
                     case StoreFailed: break;        // the replicas report it
                     default: Unhandled(message); break;
                 }

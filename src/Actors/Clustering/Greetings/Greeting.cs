@@ -20,7 +20,7 @@ internal sealed record Awaited(IReadOnlyList<NodeId> Nodes, IReadOnlyList<NodeId
 }
 
 /// <summary>A message between the greeters of two nodes, or its answer.</summary>
-/// <remarks>It travels as a read of a group that does not exist, because released versions ignore such a request.</remarks>
+/// <remarks>It travels as a read of a group that does not exist.</remarks>
 /// <param name="Cluster">The cluster's name.</param>
 /// <param name="Id">The cluster's id; zero while the sender has none.</param>
 internal sealed record Greeting(string Cluster, UInt128 Id, NodeCard From)
@@ -56,8 +56,11 @@ internal sealed record Greeting(string Cluster, UInt128 Id, NodeCard From)
     /// <summary>For the nodes of the root.</summary>
     public NodeReport? Report { get; init; }
 
-    /// <summary>Null from a node without an id, and from commit <c>b994a23</c>.</summary>
+    /// <summary>Null from a node without an id.</summary>
     public Handshake? Handshake { get; init; }
+
+    /// <summary>See <see cref="PeerReleases"/>.</summary>
+    public Version? Release { get; init; }
 
     public static Greeting Read(ref ByteReader r) => new(r.Text(), r.UInt128(), RootFields.Decode(r.Block(), NodeCard.Read))
     {
@@ -72,6 +75,7 @@ internal sealed record Greeting(string Cluster, UInt128 Id, NodeCard From)
         Page = r.Part(RootPage.Read),
         Report = r.Part(NodeReport.Read),
         Handshake = r.Remaining > 0 ? r.Part(Clustering.Handshake.Read) : null,
+        Release = r.ReadRelease(),
     };
 
     public void Write(ByteWriter w)
@@ -90,5 +94,6 @@ internal sealed record Greeting(string Cluster, UInt128 Id, NodeCard From)
         w.Part(Page, page => page.Write(w));
         w.Part(Report, report => report.Write(w));
         w.Part(Handshake, handshake => handshake.Write(w));
+        w.WriteRelease(Release);
     }
 }

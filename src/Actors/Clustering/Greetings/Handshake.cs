@@ -19,7 +19,7 @@ internal enum Verdict : byte
 }
 
 /// <summary>The part of a <see cref="Greeting"/> that tells a node that has moved from a clone.</summary>
-/// <param name="ClusterId">Counts in place of <see cref="Greeting.Id"/>, which the sender may hide from released versions.</param>
+/// <param name="ClusterId">Counts in place of <see cref="Greeting.Id"/>, which is zero from a sender that is not admitted yet.</param>
 /// <param name="Starts">See <see cref="Admission.Lineage"/>.</param>
 internal sealed record Handshake(UInt128 ClusterId, IReadOnlyList<long> Starts)
 {

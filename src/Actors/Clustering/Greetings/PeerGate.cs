@@ -8,6 +8,7 @@ namespace Actors.Clustering;
 internal sealed class PeerGate
 {
     private readonly ConcurrentDictionary<(NodeId Node, string Address), bool> _verdicts = [];
+    private readonly ConcurrentDictionary<string, bool> _barred = [];
     private readonly NodeId _self;
     private readonly IMemberNetwork _network;
     private readonly bool _hasMoved;
@@ -19,7 +20,7 @@ internal sealed class PeerGate
         _self = self;
         _network = network;
         _hasMoved = hasMoved;
-        network.Restrict(IsOpen);
+        network.Restrict(MaySend);
     }
 
     public bool IsShut => _isShut;
@@ -35,14 +36,25 @@ internal sealed class PeerGate
         foreach (var former in _verdicts.Keys.Where(key => key.Node == peer.Name && key.Address != _network.AddressOf(key.Node)))
             _verdicts.TryRemove(former, out _);
         _verdicts[(peer.Name, peer.Address)] = isAdmitted;
-        _network.Restrict(IsOpen);
+        _network.Restrict(MaySend);
         return true;
+    }
+
+    public bool IsBarred(string address) => _barred.ContainsKey(address);
+
+    /// <summary>Holds back the messages to a process that this node refuses, or ends that.</summary>
+    public void Bar(string address, bool isBarred)
+    {
+        if (isBarred ? _barred.TryAdd(address, true) : _barred.TryRemove(address, out _))
+            _network.Restrict(MaySend);
     }
 
     /// <summary>Holds back all messages until the process ends.</summary>
     public void Shut()
     {
         _isShut = true;
-        _network.Restrict(IsOpen);
+        _network.Restrict(MaySend);
     }
+
+    private bool MaySend(NodeId node, string address) => IsOpen(node, address) && !IsBarred(address);
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Sharding;
+using Actors.Wire;
 
 namespace Actors.Clustering;
 
@@ -18,6 +19,12 @@ internal sealed class Reception(string cluster, LocalRoot local, AddressBook boo
 
     public Welcome Answer(Visit visit)
     {
+        if (visit.Release is { } release && release < ReleaseVersions.OldestPeer)
+        {
+            var refusal = $"this client runs Actors {release} and is refused: upgrade it to {ReleaseVersions.OldestPeer} or later";
+            return new Welcome(cluster, 0, local.Card) { Trouble = refusal };
+        }
+
         var copy = local.Copy;
         if (local.Refusal is not null || local.Identity is not { } identity || copy.Cursor == 0)
             return new Welcome(cluster, 0, local.Card) { Trouble = local.Condition };

@@ -15,7 +15,11 @@ internal sealed record Visit(string Cluster, UInt128 Id, long Cursor, bool Searc
     /// <summary>A visit travels like a <see cref="Greeting"/>, as a request of this kind.</summary>
     public const RequestKind Kind = RequestKind.Read;
 
-    public static Visit Read(ref ByteReader r) => new(r.Text(), r.UInt128(), r.Int64(), r.Bool(), r.List(Definition.Read));
+    /// <summary>Null from <see cref="ReleaseVersions.OldestPeer"/>. Nothing in the visit tells that release from an earlier one.</summary>
+    public Version? Release { get; init; } = ReleaseVersions.Own;
+
+    public static Visit Read(ref ByteReader r) =>
+        new(r.Text(), r.UInt128(), r.Int64(), r.Bool(), r.List(Definition.Read)) { Release = r.ReadRelease() };
 
     public void Write(ByteWriter w)
     {
@@ -24,6 +28,7 @@ internal sealed record Visit(string Cluster, UInt128 Id, long Cursor, bool Searc
         w.Int64(Cursor);
         w.Bool(Searches);
         w.List(Wanted, group => w.Raw(group.ToRow().Value));
+        w.WriteRelease(Release);
     }
 }
 
@@ -39,7 +44,7 @@ internal sealed record Welcome(string Cluster, UInt128 Id, NodeCard From)
     /// <summary>Why the node cannot serve, or cannot create a wanted group; usually empty.</summary>
     public string Trouble { get; init; } = "";
 
-    /// <summary>A client node lacks the settings from which these follow. Released nodes send none.</summary>
+    /// <summary>A client node lacks the settings from which these follow.</summary>
     public IReadOnlyList<RegionWait> RegionWaits { get; init; } = [];
 
     public static Welcome Read(ref ByteReader r) => new(r.Text(), r.UInt128(), RootFields.Decode(r.Block(), NodeCard.Read))

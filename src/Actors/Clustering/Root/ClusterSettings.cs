@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Wire;
 using Akka.Actor;
 
 namespace Actors.Clustering;
@@ -40,6 +41,9 @@ internal sealed record ClusterSettings
     /// <summary>See <see cref="NodeCard.EdgeAddresses"/>.</summary>
     public string EdgeAddresses { get; init; } = "";
 
+    /// <summary>The release that this node names in its greetings. A simulation also runs releases that name none.</summary>
+    public Version? Release { get; init; } = ReleaseVersions.Own;
+
     /// <summary>Called before the store gets the id. Older programs must not open it then.</summary>
     public Action RootBegins { get; init; } = () => { };
 
@@ -62,9 +66,7 @@ internal interface INodeNetwork
     /// <summary>The <see cref="Replication.ReplicationNode"/> of any process at this address. The text may come from the network.</summary>
     IActorRef At(string address);
 
-    /// <summary>
-    /// Sends further messages for a node to its top-level actor of this name. With null, they go as in released versions.
-    /// </summary>
+    /// <summary>Sends further messages for a node to its top-level actor of this name. Null is for a node without a door.</summary>
     void UseDoors(Func<NodeId, string?> doorOf);
 }
 

@@ -40,7 +40,7 @@ internal sealed class LocalRoot : IRoot
 
     public IReadOnlyList<NodeId> Nodes { get; private set; } = [];
 
-    /// <summary>True when this node or another one has data from before the root, or runs a released version.</summary>
+    /// <summary>True when this node or another one has data from before the root.</summary>
     public bool IsReleased { get; set; }
 
     /// <summary>True while the leader of the root has been heard lately, and had no later rows.</summary>

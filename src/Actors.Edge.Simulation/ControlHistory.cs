@@ -43,11 +43,13 @@ internal sealed class ControlHistory(TestKit.Simulation simulation, TimeSpan ahe
         _changes.Add((change, simulation.Now));
     }
 
-    private sealed class Machine(ControlHistory history) : IStateMachine, INeedsNoGuard
+    private sealed class Machine(ControlHistory history) : IStateMachine, IHasBaseLevel, INeedsNoGuard
     {
         private readonly ControlMachine _machine = new();
 
         public byte HighestLevel => _machine.HighestLevel;
+
+    public byte BaseLevel => _machine.BaseLevel;
 
         public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply) =>
             _machine.Apply(command, new Context(context, history, Json.Read<ControlRequest>(command).Operation is ControlOperation.Create), reply);

@@ -9,7 +9,7 @@ namespace Actors.Edge.Control;
 /// <summary>The state machine of the control group: distributions, keys, invalidations, budgets, traffic and certificates.</summary>
 /// <remarks>It reads no settings itself. During an upgrade its replicas would not agree on which settings exist.</remarks>
 [StateMachineName("Actors.Edge.Control.ControlMachine")]
-internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware, INeedsNoGuard
+internal sealed class ControlMachine : IStateMachine, IHasBaseLevel, ILossAware, IBackupAware, INeedsNoGuard
 {
     /// <summary>A refusal begins so when its subject does not exist.</summary>
     public static readonly StoredRefusal Missing = new("there is no ", TextPosition.Start);
@@ -18,6 +18,8 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware, 
     public TimeSpan? InvalidationsKept { get; init; }
 
     public byte HighestLevel => TrafficLedger.ExpiryLevel;
+
+    public byte BaseLevel => TrafficLedger.ExpiryLevel;
 
     public string RestoreWarning =>
         "the paths of all distributions are as public as they were at the backup: check them. "

@@ -46,7 +46,7 @@ internal enum LeaseCommand : byte
 
 /// <summary>All leases, as a state machine. It has no clock: holders and challengers measure time on their own ones.</summary>
 [StateMachineName(MachineNames.Leases)]
-internal sealed class LeaseMachine : IStateMachine, IBackupAware, INeedsNoGuard
+internal sealed class LeaseMachine : IStateMachine, IHasBaseLevel, IBackupAware, INeedsNoGuard
 {
     /// <summary>The value of the setting <c>state-machine</c>.</summary>
     public const string Name = "leases";
@@ -55,6 +55,8 @@ internal sealed class LeaseMachine : IStateMachine, IBackupAware, INeedsNoGuard
     private const byte HolderTimes = 2;
 
     public byte HighestLevel => HolderTimes;
+
+    public byte BaseLevel => HolderTimes;
 
     /// <summary>The holders do not outlive their cluster. Tokens are revisions, so a restore continues above them.</summary>
     public bool SavesKeys => false;

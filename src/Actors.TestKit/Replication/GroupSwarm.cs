@@ -208,7 +208,7 @@ public static class GroupSwarm
         var spares = options.Nodes is null && !options.IsLossy && upgraded is null && simulation.RandomFor("spares").Chance(0.2) ? 1 : 0;
         return new SimGroup(simulation, settings, wiring, OnStart, spares, simulation.RandomFor("directory").Chance(0.3) ? 5 : 3, upgraded is null ? null : LevelKnown) { Hesitations = settings.Protocol is Protocol.Chain ? 0.01 : 0.003 };
 
-        int LevelKnown(SimNodeContext context) => context.Life < upgraded![context.Id] ? GroupLevel.First : GroupLevel.Newest;
+        int LevelKnown(SimNodeContext context) => context.Life < upgraded![context.Id] ? GroupLevel.Base : GroupLevel.Newest;
 
         void OnStart(SimGroup group, SimNodeContext context)
         {

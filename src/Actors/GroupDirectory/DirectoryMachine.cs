@@ -11,7 +11,7 @@ namespace Actors.GroupDirectory;
 /// by majority. The protocol is Vertical Paxos (Lamport, Malkhi and Zhou, PODC 2009) with a stricter activation. A view is active only when all its members
 /// have durably joined it, and it must keep at least one member that served in the last active view.
 /// </remarks>
-internal sealed class DirectoryMachine : IStateMachine, ILossAware, INeedsNoGuard
+internal sealed class DirectoryMachine : IStateMachine, IHasBaseLevel, ILossAware, INeedsNoGuard
 {
     /// <summary>The group of a directory on <paramref name="members"/>: an odd number of nodes, preferably three or five.</summary>
     public static GroupSettings Group(IReadOnlyList<NodeId> members)
@@ -29,6 +29,8 @@ internal sealed class DirectoryMachine : IStateMachine, ILossAware, INeedsNoGuar
 
     /// <inheritdoc/>
     public byte HighestLevel => ModeDecisions.Level;
+
+    public byte BaseLevel => ModeDecisions.Level;
 
     /// <inheritdoc/>
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)

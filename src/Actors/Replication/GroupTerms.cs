@@ -2,8 +2,10 @@ using Actors.Wire;
 
 namespace Actors.Replication;
 
-/// <summary>The levels of a group. The level says how entries are applied. An entry raises it once every node of the group runs a program that knows the next level.</summary>
+/// <summary>The levels of a group. The level says how entries are applied.</summary>
 /// <remarks>
+/// An entry raises it to <see cref="Base"/> before the first command, and further once every node of the group knows the next level.
+/// The lower levels remain for stored logs, which must replay to the same bytes.
 /// During a rolling upgrade old and new replicas apply the same entries, and must all reach the same state. So a change in the effect of an entry waits for a new level.
 /// This includes the texts of refusals, because they are stored as replies.
 /// <list type="bullet">
@@ -94,6 +96,11 @@ internal readonly record struct KnownLevels(int Group, int Machine, bool RunsOnc
 
     public static KnownLevels Common(KnownLevels a, KnownLevels b) =>
         new(Math.Min(a.Group, b.Group), Math.Min(a.Machine, b.Machine), a.RunsOnce && b.RunsOnce);
+
+    /// <summary>The levels that need no word of another replica.</summary>
+    /// <param name="own">The highest <see cref="GroupLevel"/> of this program.</param>
+    public static KnownLevels BaseOf(IStateMachine machine, int own) =>
+        new(Math.Min(own, GroupLevel.Base), machine is IHasBaseLevel library ? library.BaseLevel : GroupLevel.First);
 }
 
 /// <summary>The level and limits for the entries that follow. They are the payload of a terms entry, and a record of the state. The first level has no terms, and uses the limits of the last view entry.</summary>

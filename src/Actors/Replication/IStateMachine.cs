@@ -42,6 +42,13 @@ public interface IStateMachine
     bool AddsData(ReadOnlySpan<byte> command) => true;
 }
 
+/// <summary>A state machine of the library. Its groups do not wait for a level that every peer knows.</summary>
+internal interface IHasBaseLevel
+{
+    /// <summary>Its highest level in <see cref="Wire.ReleaseVersions.OldestPeer"/>.</summary>
+    byte BaseLevel { get; }
+}
+
 /// <summary>A state machine that must act when an operator has accepted the loss of a part of its group's log.</summary>
 internal interface ILossAware
 {

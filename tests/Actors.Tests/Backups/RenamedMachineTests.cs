@@ -75,7 +75,15 @@ public sealed class RenamedMachineTests : BackupStory
         var files = Save(Release(typeof(Stock)));
         Begin(Release(typeof(Stock), levelAtRestore));
         RestoreFiles(files);
-        RollOut(Release(typeof(Undeclared), levelAtRename), "n1", "n2", "n3");
+        foreach (var member in Cluster.Members)
+            member.Stop();
+        foreach (var member in Cluster.Members)
+        {
+            member.Settings = Release(typeof(Undeclared), levelAtRename);
+            member.Start();
+        }
+
+        Cluster.Wait(10);
 
         Cluster["n3"].StartEmpty();
         Cluster.Wait(15);

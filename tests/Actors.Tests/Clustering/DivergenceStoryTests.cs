@@ -111,8 +111,17 @@ public sealed class DivergenceStoryTests : BackupStory
         Begin(AtLevel(GroupLevel.Backups, Release(isChanged: false)));
         Cluster.Simulation.World.FailsOnDivergence = true;
         foreach (var member in Cluster.Members)
+            member.Stop();
+        foreach (var member in Cluster.Members)
         {
-            Restart(member, Release(isChanged: false));
+            member.Settings = Release(isChanged: false);
+            member.Start();
+        }
+
+        Cluster.Wait(10);
+        Cluster.Settle();
+        foreach (var member in Cluster.Members)
+        {
             Cluster.Write(member.Name.Value);
             Assert.All(Groups, group => Assert.True(Verify(group).Agree));
         }
@@ -169,7 +178,7 @@ public sealed class DivergenceStoryTests : BackupStory
     public void A_check_during_an_upgrade_says_why_it_names_no_key()
     {
         Begin(AtLevel(GroupLevel.Backups, Release(isChanged: false)));
-        Restart(Cluster["n3"], Release(isChanged: true));
+        Restart(Cluster["n3"], AtLevel(GroupLevel.Backups, Release(isChanged: true)));
         Cluster.Write("other value");
 
         Assert.Equal($"the keys were not compared: group 'stock' needs all its nodes up with {VersionNames.Own}", Verify("stock").Remark);

@@ -11,7 +11,7 @@ public sealed class LevelStoryTests
 {
     [Theory, Gate]
     [InlineData(true, "level 2 of the state machine waits in orders.s1 (now 1): ")]
-    [InlineData(false, "level 5 of the library waits in orders.s1, actors.cluster, actors.keyspaces (now 4): ")]
+    [InlineData(false, "level 8 of the library waits in orders.s1, actors.cluster, actors.keyspaces (now 7): ")]
     public void The_report_names_the_nodes_that_a_level_waits_for(bool isOfMachine, string wait)
     {
         using var cluster = new SimCluster(1, Release(1, isOfMachine, shards: 1, copies: 3)).Begin();
@@ -28,6 +28,33 @@ public sealed class LevelStoryTests
         Assert.Empty(Waits());
 
         IEnumerable<string> Waits() => cluster.Await(cluster["n1"].Admin.ExamineAsync()).LevelWaits.Select(each => each.Line);
+    }
+
+    [Theory, Gate]
+    [InlineData(false, 1)]
+    [InlineData(true, 2)]
+    public void A_new_group_begins_at_the_base_level_while_a_node_is_missing_but_a_machine_of_a_user_waits(bool isOfLibrary, int level)
+    {
+        using var cluster = new SimCluster(1, SimSettings.Of(3)).Begin();
+        var group = cluster.Settings.WithCopies("late").Groups[0] with
+        {
+            StateMachine = () => isOfLibrary ? new LibraryEcho() : new Echo(2),
+        };
+        foreach (var member in cluster.Members)
+            member.Node.AddGroup(group);
+        while (cluster.Root.Group(group.Id) is null)
+            cluster.Simulation.RunFor(TimeSpan.FromMilliseconds(1));
+        cluster["n3"].Stop();
+
+        var late = cluster["n1"].Node.ClientOf(group.Id);
+        var facts = cluster.Await(late.Operations.DescribeAsync(looksForKeys: false, default));
+
+        Assert.Equal((GroupLevel.Base, level), (facts.Level, facts.MachineLevel));
+        cluster["n3"].Settings = cluster.Settings with { Groups = [group] };
+        cluster["n3"].Start();
+        cluster.Wait(10);
+        facts = cluster.Await(late.Operations.DescribeAsync(looksForKeys: false, default));
+        Assert.Equal((GroupLevel.Newest, 2), (facts.Level, facts.MachineLevel));
     }
 
     [Fact]
@@ -49,7 +76,7 @@ public sealed class LevelStoryTests
 
     [Theory, Gate]
     [InlineData(true, "level 1 of the state machine, and the data needs level 2")]
-    [InlineData(false, "level 4 of the library, and the data needs level 5")]
+    [InlineData(false, "level 7 of the library, and the data needs level 8")]
     public void No_range_and_no_copy_moves_to_a_lower_level_and_a_new_shard_reaches_the_level(bool isOfMachine, string why)
     {
         using var cluster = new SimCluster(1, Release(1, isOfMachine, shards: 2, copies: 1)).Begin();
@@ -102,7 +129,7 @@ public sealed class LevelStoryTests
     private static SimSettings Release(byte number, bool isOfMachine, int shards, int copies)
     {
         var settings = SimSettings.Of(3).WithKeyspace("orders", shards);
-        var library = isOfMachine || number == 2 ? GroupLevel.EffectJumps : GroupLevel.Backups;
+        var library = isOfMachine || number == 2 ? GroupLevel.EqualKeys : GroupLevel.Regions;
         return settings with
         {
             Keyspaces = [settings.Keyspaces[0] with { Copies = copies, StateMachine = () => new Echo(isOfMachine ? number : (byte)1) }],
@@ -117,7 +144,12 @@ public sealed class LevelStoryTests
         cluster.Wait(10);
     }
 
-    private sealed class Echo(byte level) : IStateMachine
+    private sealed class LibraryEcho() : Echo(2), IHasBaseLevel
+    {
+        public byte BaseLevel => HighestLevel;
+    }
+
+    private class Echo(byte level) : IStateMachine
     {
         public byte HighestLevel => level;
 

@@ -1,4 +1,5 @@
 using Actors.Replication;
+using Actors.TestKit;
 
 namespace Actors.Tests.ReplicationTests;
 
@@ -15,9 +16,10 @@ public sealed class GroupLevelTests
     [MemberData(nameof(Kinds))]
     public void The_level_rises_when_the_last_node_runs_a_program_that_knows_it(Protocol protocol, ViewAuthority authority)
     {
-        using var story = new Story(3, s => s with { Protocol = protocol, Authority = authority }, levelKnown: node => node.Life == 1 ? GroupLevel.First : GroupLevel.Newest);
+        using var story = new Story(3, s => s with { Protocol = protocol, Authority = authority }, levelKnown: NewAfterRestart);
         var raised = new List<LogEntry>();
-        story.Messages = message => raised.AddRange(message is Append m && m.Group == story.Settings.Id ? m.Entries.Where(e => e.Kind is EntryKind.Terms) : []);
+        story.Messages = message =>
+            raised.AddRange(message is Append m && m.Group == story.Settings.Id ? m.Entries.Where(IsAboveBase) : []);
         story.Begin();
         foreach (var node in story.Settings.InitialMembers)
         {
@@ -38,9 +40,9 @@ public sealed class GroupLevelTests
     [Fact]
     public void The_level_does_not_rise_while_a_node_outside_the_view_may_come_back_with_an_old_program()
     {
-        using var story = new Story(3, levelKnown: node => node.Life == 1 ? GroupLevel.First : GroupLevel.Newest);
+        using var story = new Story(3, levelKnown: NewAfterRestart);
         var isRaised = false;
-        story.Messages = message => isRaised |= message is Append m && m.Entries.Any(e => e.Kind is EntryKind.Terms);
+        story.Messages = message => isRaised |= message is Append m && m.Entries.Any(IsAboveBase);
         story.Begin();
         var away = story.Backups[1];
         story.Node(away).Crash();
@@ -56,9 +58,60 @@ public sealed class GroupLevelTests
         story.Repeatedly(() => isRaised);
     }
 
+    [Theory, Gate]
+    [MemberData(nameof(Kinds))]
+    public void A_group_of_an_earlier_release_rises_to_the_base_level_before_its_next_command_although_a_node_is_missing(
+        Protocol protocol, ViewAuthority authority)
+    {
+        var known = GroupLevel.First;
+        using var story = new Story(3, s => s with { Protocol = protocol, Authority = authority }, levelKnown: _ => known).Begin();
+        var nodes = story.Settings.InitialMembers;
+        Assert.Equal(Outcome.Ok, story.Ended(story.Increment(nodes[0], "count")).Outcome);
+        List<LogEntry> sent = [];
+        story.Messages = message => sent.AddRange(message is Append m && m.Group == story.Settings.Id ? m.Entries : []);
+
+        known = GroupLevel.Newest;
+        foreach (var node in nodes)
+            story.Node(node).Crash();
+        foreach (var node in nodes.Take(2))
+            story.Node(node).Restart();
+        Assert.Equal(Outcome.Ok, story.Ended(story.Increment(nodes[0], "count")).Outcome);
+
+        var terms = Assert.Single(sent.Where(entry => entry.Kind is EntryKind.Terms).DistinctBy(entry => entry.Position));
+        Assert.Equal(GroupLevel.Base, GroupTerms.Decode(terms.Payload, GroupLevel.Newest).Level);
+        Assert.True(terms.Index < sent.Last(entry => entry.Kind is EntryKind.Command).Index);
+        Assert.Equal("2", story.Value(story.Get(nodes[0], "count")));
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void A_level_does_not_fall_when_a_young_group_starts_again_without_a_node(Protocol protocol, ViewAuthority authority)
+    {
+        using var story = new Story(3, s => s with { Protocol = protocol, Authority = authority }).Begin();
+        var nodes = story.Settings.InitialMembers;
+        Assert.Equal(Outcome.Ok, story.Ended(story.Increment(nodes[0], "count")).Outcome);
+        story.Simulation.RunFor(TimeSpan.FromMilliseconds(300));
+        var epoch = story.Epoch;
+        List<LogEntry> sent = [];
+        story.Messages = message => sent.AddRange(message is Append m && m.Group == story.Settings.Id ? m.Entries : []);
+
+        foreach (var node in nodes)
+            story.Node(node).Crash();
+        foreach (var node in nodes.Take(2))
+            story.Node(node).Restart();
+
+        Assert.Equal(Outcome.Ok, story.Ended(story.Increment(nodes[0], "count")).Outcome);
+        Assert.DoesNotContain(sent, entry => entry.Kind is EntryKind.Terms && entry.Position.Epoch > epoch);
+    }
+
     [Fact]
     public void A_program_refuses_an_unknown_level_in_one_line() =>
         Assert.Equal(
             "the group is at level 3, and this program knows levels up to 2: run the version that the other nodes run",
             Assert.Throws<InvariantViolation>(() => GroupLevel.Require(3, 2)).Message);
+
+    private static int NewAfterRestart(SimNodeContext node) => node.Life == 1 ? GroupLevel.Base : GroupLevel.Newest;
+
+    private static bool IsAboveBase(LogEntry entry) =>
+        entry.Kind is EntryKind.Terms && GroupTerms.Decode(entry.Payload, GroupLevel.Newest).Level > GroupLevel.Base;
 }

@@ -9,11 +9,13 @@ namespace Actors.TestKit;
 /// again.</param>
 /// <param name="rules">Checks each request. Null for a group that changes its mode.</param>
 internal sealed class WatchedDirectory(Action<AuthorityRequest, AuthorityReply> observer, DirectoryRules? rules)
-    : IStateMachine, ILossAware, INeedsNoGuard
+    : IStateMachine, IHasBaseLevel, ILossAware, INeedsNoGuard
 {
     private readonly DirectoryMachine _machine = new();
 
     public byte HighestLevel => _machine.HighestLevel;
+
+    public byte BaseLevel => _machine.BaseLevel;
 
     public bool NeedsTerms => _machine.NeedsTerms;
 

@@ -182,6 +182,8 @@ internal sealed partial class PrimaryBackupReplica
     {
         if (_views.MembersSettled)
             UpdateGroupTerms(_views.Newest, _followers.All);
+        else if (IsBelowBaseLevels)
+            UpdateGroupTerms(view: null, followers: []);
     }
 
     private bool HeardWithin(MemberId member, TimeSpan time) => FollowerOf(member) is { } follower && SilenceSince(follower.HeardAt) < time;

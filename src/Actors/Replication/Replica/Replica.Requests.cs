@@ -47,7 +47,7 @@ internal abstract partial class Replica
             return;
         }
 
-        if (_applier.Level == GroupLevel.First || UntoldLoss is not null)
+        if (MayRiseFurther || UntoldLoss is not null)
             UpdateGroupTerms();        // before the first commands of a new group, and before the first commands after a loss
         var (answers, reads) = (new List<Reply>(), new List<Request>());
         for (var i = 0; i < m.Items.Count; i++)

@@ -6,7 +6,8 @@ namespace Actors.Replication;
 internal abstract partial class Replica
 {
     private readonly GroupTerms _wanted;
-    private long _termsAt;      // the index of the last terms entry that this replica appended
+    private readonly KnownLevels _baseLevels;
+    private long _termsAt;      // the index of the last terms entry that this replica has appended or found as the leader
 
     public bool HasPendingTerms => _termsAt > _applier.Position.Index;
 
@@ -16,6 +17,11 @@ internal abstract partial class Replica
     protected virtual KnownLevels LevelKnown => KeepsLevels
         ? new(_applier.Level, _applier.MachineLevel, RunsOnce: _applier.OnceFrom > 0)
         : new(_environment.LevelKnown, _wanted.MachineLevel, _lookAhead is not null);
+
+    /// <summary>True for a new group, and for one that an earlier release has left.</summary>
+    protected bool IsBelowBaseLevels => _applier.Level < _baseLevels.Group || _applier.MachineLevel < _baseLevels.Machine;
+
+    private bool MayRiseFurther => _applier.Level < _environment.LevelKnown || _applier.MachineLevel < _wanted.MachineLevel;
 
     /// <summary>The release may still be refused, and a higher level would prevent its rollback. A new group has no earlier one.</summary>
     private bool KeepsLevels => _environment.Gate is { IsOpen: false } && _applier.Level > GroupLevel.First;
@@ -40,24 +46,43 @@ internal abstract partial class Replica
     /// <summary>Appends new terms if this replica leads and they are due. Called at each heartbeat and before the first commands.</summary>
     protected abstract void UpdateGroupTerms();
 
-    protected void UpdateGroupTerms(View view, IEnumerable<Progress> followers)
+    /// <param name="view">Null while the members change.</param>
+    protected void UpdateGroupTerms(View? view, IEnumerable<Progress> followers)
     {
         var wanted = _wanted with { LostAt = UntoldLoss ?? _applier.Terms?.LostAt ?? 0, OnceFrom = _applier.OnceFrom };
         var awaitsSwitch = Execution is Execution.AwaitsSwitch;
         var isSettled = _applier.Terms == wanted && !awaitsSwitch;
         if (isSettled || HasPendingTerms || IsClosed)
             return;
-        var known = LevelOfAll(view, followers);
-        var terms = wanted with { Level = Math.Max(_applier.Level, known.Group), MachineLevel = Math.Max(_applier.MachineLevel, known.Machine) };
+        var known = view is null ? KnownLevels.First : LevelOfAll(view, followers);
+        var terms = wanted with
+        {
+            Level = Math.Max(_applier.Level, Math.Max(known.Group, _baseLevels.Group)),
+            MachineLevel = Math.Max(_applier.MachineLevel, Math.Max(known.Machine, _baseLevels.Machine)),
+        };
         if (awaitsSwitch && known is { RunsOnce: true, Group: >= GroupLevel.RunOnce })
             terms = terms with { OnceFrom = _log.Last.Index + 1 };
         if (terms.Level == GroupLevel.First || terms == _applier.Terms)
             return;
-        _termsAt = _log.Append(Epoch, _logTime.Now, new EntryDraft(EntryKind.Terms, default, 0, 0, default, terms.Encode())).Index;
+
+        // The terms of an earlier leader may have higher levels than the applied ones, and a level must never fall.
+        _termsAt = UnappliedTermsAt()
+            ?? _log.Append(Epoch, _logTime.Now, new EntryDraft(EntryKind.Terms, default, 0, 0, default, terms.Encode())).Index;
         PumpSoon();
     }
 
-    // The level stays at the first one while a node is missing, because that node may come back with an older program.
+    private long? UnappliedTermsAt()
+    {
+        for (var index = _log.Last.Index; index > _applier.Position.Index; index--)
+        {
+            if (_log.Read(index).Kind is EntryKind.Terms)
+                return index;
+        }
+
+        return null;
+    }
+
+    // Nothing is known while a node is missing, because that node may come back with the last release.
     private KnownLevels LevelOfAll(View view, IEnumerable<Progress> followers)
     {
         var present = view.Members.Concat(view.Learners).Select(m => m.Node).ToHashSet();

@@ -63,6 +63,7 @@ internal abstract partial class Replica
 
         var machine = settings.StateMachine();
         _wanted = GroupTerms.Of(settings) with { MachineLevel = machine.HighestLevel };
+        _baseLevels = KnownLevels.BaseOf(machine, environment.LevelKnown);
         _calls = MonitorCalls(machine);
 
         _context = new ReplicaContext(environment, settings, Context, Timers, _logger);

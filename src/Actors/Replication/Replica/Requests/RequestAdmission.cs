@@ -25,7 +25,6 @@ internal sealed class RequestAdmission(
     private readonly DeferredRequests _deferred = new(context.Settings);
     private readonly Queue<(Epoch Epoch, long After, string ReplyTo, long Number, Reply Refusal)> _heldRefusals = new();
     private readonly List<Requests> _heldMessages = [];
-    private TimeSpan? _awaitsLevelUntil;
     private bool _awaitsClocks;
 
     public bool HoldsRefusals => _heldRefusals.Count > 0;
@@ -208,16 +207,9 @@ internal sealed class RequestAdmission(
             return false;
         var payload = request.Payload.Span;
         var usesTime = request.Kind is RequestKind.Operation ? Operation.IsOfBacklog(payload) : backlog.Rows.NeedsWallTime(payload);
-        return usesTime && (_applier.Level >= GroupLevel.Backlogs || LevelMayRiseSoon());
-    }
 
-    // An entry that is not applied yet may raise the level. A new group rises when its slowest member has answered.
-    private bool LevelMayRiseSoon()
-    {
-        if (protocol.HasPendingTerms || !protocol.KnowsReplies)
-            return true;
-        _awaitsLevelUntil ??= context.Now + _settings.ElectionTimeout;
-        return context.Now < _awaitsLevelUntil;
+        // An entry that is not applied yet may raise the level.
+        return usesTime && (_applier.Level >= GroupLevel.Backlogs || protocol.HasPendingTerms || !protocol.KnowsReplies);
     }
 
     private AdmissionDecision Defer(Requests m, in Request request)

@@ -17,13 +17,6 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
 {
     public const int MaxIdBytes = JournalLimits.MaxIdBytes;
 
-    /// <summary>How long a first write waits for the level. A group of new nodes reaches it within a heartbeat.</summary>
-    private static readonly TimeSpan LevelPatience = TimeSpan.FromSeconds(5);
-
-    private static readonly TimeSpan LevelPause = TimeSpan.FromMilliseconds(20);
-
-    private volatile bool _hasAwaitedLevel;
-
     public IReplicatedGroup Group => group;
 
     public TimeProvider Time => time;
@@ -95,22 +88,6 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
 
     public async Task<JournalLayout> LayoutAsync() => (await ReadLayoutAsync().ConfigureAwait(false)).Layout;
 
-    /// <summary>Gives a new or restored group a moment to reach the second level, once.</summary>
-    /// <remarks>Every group begins at the first level. A write there would found a shared journal, or use an offset again.</remarks>
-    public async ValueTask AwaitLevelAsync()
-    {
-        for (long? start = null; !_hasAwaitedLevel;)
-        {
-            var (layout, index) = await ReadLayoutAsync().ConfigureAwait(false);
-            start ??= time.GetTimestamp();      // the time counts from the group's first answer
-            var matters = !layout.IsFounded || index >= JournalMachine.RestoredFrom;
-            if (layout.Level == 1 && matters && time.GetElapsedTime(start.Value) < LevelPatience)
-                await Task.Delay(LevelPause, time).ConfigureAwait(false);
-            else
-                _hasAwaitedLevel = true;
-        }
-    }
-
     /// <summary>Commits a command that changes nothing.</summary>
     /// <exception cref="OperationFailedException">The group has not committed it within <paramref name="limit"/>.</exception>
     public Task ProbeAsync(TimeSpan limit) => Within(limit).SkipAsync("", 0);
@@ -136,7 +113,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
         query.Int64(max > 0 ? to : 0);
         var answer = new ByteReader(await QueryAsync(query).ConfigureAwait(false));
         var highest = answer.Int64();
-        EventPage? page = answer.Remaining > 0 ? ReadPage(id, ref answer) : null;       // replicas of earlier versions send none
+        var page = ReadPage(id, ref answer);
         return (highest, ReplayAsync(id, from, Math.Min(to, highest), max, page));
     }
 
@@ -177,7 +154,6 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
         var (last, seen, events) = (page.Int64(), page.Int64(), new List<StoredEvent>());
         while (page.Remaining > 0)
             events.Add(ReadEvent(page.Text(), ref page));
-        events.RemoveAll(stored => !slice.Contains(stored.Id));      // replicas of earlier versions ignore the slice
         return (events, last, seen);
     }
 
@@ -346,7 +322,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
         var reply = await AskAsync(left => group.TryQueryAsync(query, timeout: left), isRead: true).ConfigureAwait(false);
         var layout = new ByteReader(reply.Payload);
         var groups = layout.Byte();
-        JournalLayout known = layout.Remaining == 0 ? new(groups, 0, false) : new(groups, layout.Byte(), layout.Bool());
+        var known = new JournalLayout(groups, layout.Byte(), layout.Bool());
         return (layout.Remaining == 0 ? known : known with { Import = (ImportPhase)layout.Byte() }, reply.Index);
     }
 

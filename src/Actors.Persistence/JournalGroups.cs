@@ -53,16 +53,13 @@ internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients, string
     public async ValueTask<JournalClient> WriterAsync(string id)
     {
         await FoundAsync().ConfigureAwait(false);
-        var journal = await ReaderAsync(id).ConfigureAwait(false);
-        await journal.AwaitLevelAsync().ConfigureAwait(false);
-        return journal;
+        return await ReaderAsync(id).ConfigureAwait(false);
     }
 
     public async ValueTask FoundAsync()
     {
         if (_stored > 0)
             return;
-        await clients[0].AwaitLevelAsync().ConfigureAwait(false);
         (_stored, var import) = await clients[0].FoundAsync(Count, isSeparate: true).ConfigureAwait(false);
         _isOpen = !_gate.IsClosedIn(import);
     }

@@ -22,7 +22,7 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
     /// <summary>In place of a serializer's id: a payload with a <see cref="EntityStore.PayloadStamp"/>.</summary>
     public const int Stamped = int.MinValue + 2;
 
-    /// <summary>An event has its caller's context after this, as a part of the writer. So earlier releases can read it.</summary>
+    /// <summary>An event has its caller's context after this, as a part of the writer.</summary>
     private const char BeforeContext = '\n';
 
     /// <summary>In place of a serializer's id, which old rows of a database lack. The manifest is then the name of a type.</summary>

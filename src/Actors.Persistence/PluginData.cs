@@ -52,9 +52,7 @@ internal sealed class PluginData
         var layout = await _first.LayoutAsync().ConfigureAwait(false);
         if (layout.IsFounded)
             return _known ??= layout.IsSeparate ? _own!.Value : _first;
-
-        // An earlier version does not start the own groups. They could not be founded beside it, and this node would not be healthy.
-        if (layout.Level >= JournalMachine.SecondLevel && await IsRestoredAsync(_own!.Value).ConfigureAwait(false))
+        if (await IsRestoredAsync(_own!.Value).ConfigureAwait(false))
             return _known ??= _own.Value;
         return null;
 

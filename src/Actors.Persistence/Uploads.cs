@@ -9,7 +9,7 @@ internal static class Uploads
     /// <summary>The bytes of a part.</summary>
     public const int PartBytes = 60 << 10;
 
-    /// <summary>The refusal to read a part that is gone. Clients know it by this text, also from replicas of earlier versions.</summary>
+    /// <summary>The refusal to read a part that is gone. Clients know it by this text.</summary>
     public static readonly StoredRefusal Deleted = new("it was deleted meanwhile", TextPosition.End);
 
     /// <summary>The log time after which parts without a last command are removed.</summary>

@@ -162,7 +162,6 @@ public sealed class CertificateTests
     public async Task A_group_at_the_first_level_stores_no_certificates()
     {
         var control = new ControlClient(new DirectGroup(new ControlMachine()), TestNetwork.Settings);
-        Assert.False(await control.StoresCertificatesAsync());
         await Assert.ThrowsAsync<OperationFailedException>(() => control.SetCertificateAsync(new("site.test")));
         await Assert.ThrowsAsync<OperationFailedException>(() => control.AddAccountAsync("a", new("", [])));
         var created = await control.CreateAsync(SettingsDocument.Parse("origin = \"http://first\", certificate = acme"));

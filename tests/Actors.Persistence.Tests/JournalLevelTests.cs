@@ -28,18 +28,6 @@ public sealed class JournalLevelTests
         Assert.Equal(new JournalLayout(1, 2, isSeparate), await _journal.LayoutAsync());
     }
 
-    [Fact]
-    public async Task The_first_write_waits_for_the_level_of_a_new_group()
-    {
-        var writer = new JournalGroups([_journal], "groups").WriterAsync("cart").AsTask();
-        Assert.Empty(_group.Commands);
-
-        _group.RaiseLevel(2);
-        await writer;
-
-        Assert.True((await _journal.LayoutAsync()).IsSeparate);
-    }
-
     [Theory]
     [InlineData(1, false)]
     [InlineData(2, true)]

@@ -1,7 +1,6 @@
 using System.Text;
 using Actors.Hosting.Journals;
 using Actors.Replication;
-using Actors.Replication.Operations;
 using Actors.Wire;
 
 namespace Actors.Persistence.Tests;
@@ -170,24 +169,10 @@ public sealed class JournalViewTests
         var old = new AppliedGroup(new JournalMachine());
         await ClientOf(old).WriteAsync("cart", 1, [(default, [])]);
 
-        var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => ClientOf(old).MarkAsync("cart", 1, true, "ops", "why"));
         var reply = await old.TrySubmitAsync(_applied[_groups.IndexOf("cart")].Commands[^1]);
 
-        Assert.Equal(
-            $"group 'shard' marks events only from level 2 of the journal on: run {VersionNames.Own} on all its nodes", refusal.Message);
         Assert.Equal((Outcome.Failed, "9 is not a command of this version"), (reply.Outcome, reply.Error));
         Assert.Single((await ClientOf(old).ReadAsync("cart", 1, 1)).Events);
-    }
-
-    [Fact]
-    public async Task A_mark_waits_until_a_new_group_has_reached_its_level()
-    {
-        var group = new AppliedGroup(new JournalMachine());
-
-        var isMarked = ClientOf(group).MarkAsync("cart", 1, true, "ops", "why");
-        group.RaiseLevel(JournalMachine.SecondLevel);
-
-        Assert.False(await isMarked);
     }
 
     private static JournalClient ClientOf(AppliedGroup group) => new(group, TimeProvider.System, TimeSpan.FromSeconds(1));

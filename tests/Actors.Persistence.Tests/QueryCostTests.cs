@@ -113,18 +113,15 @@ public sealed class QueryCostTests
         await end.CancelAsync();
     }
 
-    [Theory]
-    [InlineData(false, 1)]
-    [InlineData(true, 2)]
-    public async Task A_short_recovery_is_one_query_unless_an_earlier_version_answers(bool isLegacy, int queries)
+    [Fact]
+    public async Task A_short_recovery_is_one_query()
     {
         await WriteAsync("cart", 1, 10, "blue");
-        _machine.IsLegacy = isLegacy;
 
         var (highest, events) = await _journal.RecoverAsync("cart", 3, 5, long.MaxValue);
 
         Assert.Equal([3, 4, 5], await events.Select(stored => stored.Number).ToListAsync());
-        Assert.Equal((10, queries), (highest, _machine.Queries));
+        Assert.Equal((10, 1), (highest, _machine.Queries));
     }
 
     private Task WriteAsync(string id, long first, int count, string tag)
@@ -140,9 +137,6 @@ public sealed class QueryCostTests
         private IStateReader _state = null!;
         private int _rows;
 
-        /// <summary>Ignores the range of events after a query for the highest number.</summary>
-        public bool IsLegacy { get; set; }
-
         public int Queries { get; private set; }
 
         public int MostRows { get; private set; }
@@ -157,8 +151,7 @@ public sealed class QueryCostTests
         public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply)
         {
             (_state, _rows) = (state, 0);
-            var ignoresRange = IsLegacy && (JournalRequest)query[0] is JournalRequest.ReadHighest;
-            _inner.Query(ignoresRange ? query[..^(2 * sizeof(long))] : query, this, reply);
+            _inner.Query(query, this, reply);
             (Queries, MostRows) = (Queries + 1, Math.Max(MostRows, _rows));
         }
 

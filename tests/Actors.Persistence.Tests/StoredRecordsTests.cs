@@ -206,7 +206,7 @@ public sealed class StoredRecordsTests
         var commands = new Wire.ByteWriter();
         commands.Text("\"count\"");
         await offsets.OpenAsync(fence);
-        await offsets.TryCommitAsync(fence, [new(1, "4", commands.Memory), new(1, "5", default)], isReplay: true);
+        await offsets.CommitAsync(fence, [new(1, "4", commands.Memory), new(1, "5", default)], isReplay: true);
         return Records("projection in parts", group);
     }
 

@@ -32,7 +32,7 @@ internal enum FrameKind
     /// <summary>Asks for the messages of a topic after the cursor in the sequence.</summary>
     Fetch = 11,
 
-    /// <summary>The client no longer waits for a call. A gateway of 0.4.0 answers with a failure, for which nobody waits.</summary>
+    /// <summary>The client no longer waits for a call.</summary>
     Cancel = 12,
 }
 
@@ -101,13 +101,13 @@ internal sealed class CallFrame
     /// <summary>Of the process that sends a greeting or a detour.</summary>
     public long NodeUid { get; set; }
 
-    /// <summary>How many milliseconds the caller still waits. Nodes of 0.4.0 send 0 to each other.</summary>
+    /// <summary>How many milliseconds the caller still waits.</summary>
     public long Timeout { get; set; }
 
     /// <summary>In a gateway's answer: the number of shards if the entity's shard runs on that node, and otherwise 0.</summary>
     public int ShardCount { get; set; }
 
-    /// <summary>In an answer: see <see cref="Flow.NodeCredit"/>. A process of 0.4.0 sends 0.</summary>
+    /// <summary>In an answer: see <see cref="Flow.NodeCredit"/>.</summary>
     public long Credit { get; set; }
 
     /// <summary>It is not on the wire. See <see cref="Flow.ReplySizes"/>.</summary>

@@ -59,7 +59,7 @@ internal sealed class DroppedCalls(ExtendedActorSystem system, CallPeers peers, 
         }
     }
 
-    // The application's own regions keep Akka's timeouts. And a failure would end the repetitions of a node of 0.3.0.
+    // The application's own regions keep Akka's timeouts.
     private IActorRef? Listening(IActorRef? sender, IActorRef? dropper)
     {
         if (sender is null or ICaller or AskSender)

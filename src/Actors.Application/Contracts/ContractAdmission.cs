@@ -15,7 +15,7 @@ internal sealed class ContractAdmission(ClusterNode node, string application, IR
     /// <summary>See <see cref="ContractRows.LastChangeIn"/>. It is set before the gate opens.</summary>
     public long RecordedAt { get; private set; }
 
-    /// <summary>True for a cluster of 0.1.0. It gets its metadata group only when all nodes are upgraded, and has no contracts.</summary>
+    /// <summary>True for store formats 3 to 5. Their cluster has no contracts, and no metadata group until all nodes are up.</summary>
     private bool PredatesContracts => node.Root?.Local is { } local && local.Copy.Cluster == ClusterRecord.First
         && (local.IsReleased || local.Held.Keys.Any(ReservedGroups.HasUserData));
 

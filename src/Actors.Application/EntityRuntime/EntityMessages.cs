@@ -213,7 +213,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
 
     public static EntityAnswer Of(Outcome outcome, string reason) => Of(AnswerKind.NotStored, reason) with { Outcome = outcome };
 
-    /// <summary>To a caller of 0.4.0, that outcome says too that the request may have counted, and does not run again.</summary>
+    /// <summary>That outcome says too that the request may have counted, and does not run again.</summary>
     public static EntityAnswer OfErased() =>
         Of(Outcome.TokenReused, "the request has run before, and its reply is erased") with { IsErased = true, HasReceipt = true };
 
@@ -274,8 +274,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
     /// <param name="entity">Such as <c>Cart 'ann'</c>.</param>
     public Exception FailureOf(string entity, object request)
     {
-        var reason = Outcome is Outcome.TokenReused && !IsErased ? TokenReuse : Reason;     // a node of 0.4.0 advises a new token
-        var text = $"{entity} could not answer {request.GetType().Name}: {reason}";
+        var text = $"{entity} could not answer {request.GetType().Name}: {Reason}";
         Exception failure = Kind switch
         {
             AnswerKind.Refused => new OperationFailedException(Outcome.Failed, Reason),

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Projections;
 using Actors.Replication;
@@ -195,7 +194,7 @@ internal sealed class InboxRunner
         if (Read(item.Parcel) is not { } message)
             return Progress.Stuck;
         var isSuspect = _guard.IsSuspect(item) && _survived?.Contains(item.Number) is not true;
-        if (!isSuspect || !await _entity.Journal.HasLevelAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
+        if (!isSuspect)
             return await HandleAsync(item, message).ConfigureAwait(false);
 
         var run = new MarkedRun(_entity.Journal, new ParcelMark(_entity.Address.PersistenceId, item.Number, _guard.Process));

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
@@ -14,7 +13,6 @@ internal sealed class PendingCommit(EntityHost host, JournalGroups groups, Entit
     private const int MaxBacklogItems = 1_000;
 
     private EntityCommit? _commit;
-    private bool _hasStamps;
 
     /// <summary>The number of the entity's last event before this commit.</summary>
     public required long LastEvent { get; init; }
@@ -25,9 +23,6 @@ internal sealed class PendingCommit(EntityHost host, JournalGroups groups, Entit
     public bool Erases => _commit?.Erasure > 0;
 
     public long LastErasure => Erases ? Commit.Erasure : EarlierErasure;
-
-    /// <summary>True when a member of 0.4.0 would mishandle this commit, and could run the entity so far.</summary>
-    public bool NeedsUpgrade => Erases || (_hasStamps && EarlierErasure == 0);
 
     /// <summary>A read makes none.</summary>
     public EntityCommit Commit => _commit ??= new EntityCommit();
@@ -40,7 +35,6 @@ internal sealed class PendingCommit(EntityHost host, JournalGroups groups, Entit
     {
         Events.Clear();
         _commit = null;
-        _hasStamps = false;
     }
 
     public void Record(object change) => Events.Add(host.EncodeEvent(change, writer));
@@ -50,17 +44,6 @@ internal sealed class PendingCommit(EntityHost host, JournalGroups groups, Entit
         Events.Add((ErasureMark.Create(DateTime.UtcNow.Ticks), Tags: []));
         Commit.Erasure = LastEvent + Events.Count;
         Commit.Timers.Clear();
-    }
-
-    /// <summary>Gives the messages, timers and effects the form of 0.4.0.</summary>
-    public void RemoveStamps()
-    {
-        foreach (ref var message in CollectionsMarshal.AsSpan(Commit.Messages))
-            message = message with { Payload = PayloadStamp.Split(message.Payload).Payload };
-        foreach (ref var timer in CollectionsMarshal.AsSpan(Commit.Timers))
-            timer = timer with { Payload = PayloadStamp.Split(timer.Payload).Payload };
-        foreach (ref var effect in CollectionsMarshal.AsSpan(Commit.Effects))
-            effect = effect with { Payload = PayloadStamp.Split(effect.Payload).Payload };
     }
 
     public void Send(SentMessage message)
@@ -86,9 +69,7 @@ internal sealed class PendingCommit(EntityHost host, JournalGroups groups, Entit
             throw new CommandRejectedException($"a request may have {MaxBacklogItems} messages, timers and effects: continue in a timer");
         var bytes = host.Messages.Write(item);
         host.Messages.NoteWaiting(bytes);
-        var stamp = new PayloadStamp(CallerContext.Current.Json, erasure);
-        _hasStamps |= item is not null && stamp != PayloadStamp.None;
-        bytes = stamp.AddTo(bytes);
+        bytes = new PayloadStamp(CallerContext.Current.Json, erasure).AddTo(bytes);
         return bytes.Length <= maxBytes
             ? bytes
             : throw new CommandRejectedException($"{item?.GetType().Name} of {bytes.Length} bytes is over the limit of {maxBytes}");

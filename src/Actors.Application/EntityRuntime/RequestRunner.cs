@@ -17,7 +17,7 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
     private static readonly TimeSpan SlowHandler = TimeSpan.FromMilliseconds(900);
 
     /// <summary>Never throws. Null when the request must run again, after a missed commit or after earlier <c>Tell</c>s.</summary>
-    /// <param name="message">An <see cref="EntityRequest"/>, or the plain message of a <c>Tell</c> or of an older caller.</param>
+    /// <param name="message">An <see cref="EntityRequest"/>, or the plain message of a <c>Tell</c>.</param>
     public async ValueTask<EntityAnswer?> RunAsync(object message, IActorRef sender)
     {
         var call = message as EntityRequest;
@@ -85,15 +85,11 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
         return stored.IsErased || stored.Erasure < entity.Erasure ? EntityAnswer.OfErased() : stored;
     }
 
-    /// <summary>Null without a token of the caller, and below the level. A caller of 0.4.0 sends none, so this node makes it.</summary>
-    private async ValueTask<long?> CanonicalFingerprintAsync(object request, EntityRequest? call)
-    {
-        if (call is not { Id.IsToken: true, NeedsReceipt: true, Alias: null })
-            return null;
-        if (!await entity.CommitsAtAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
-            return null;
-        return call.CanonicalFingerprint ?? entity.Host.Messages.CanonicalFingerprintOf(request);
-    }
+    /// <summary>Null without a token of the caller. This node makes it when the caller has sent none.</summary>
+    private long? CanonicalFingerprintOf(object request, EntityRequest? call) =>
+        call is { Id.IsToken: true, NeedsReceipt: true, Alias: null }
+            ? call.CanonicalFingerprint ?? entity.Host.Messages.CanonicalFingerprintOf(request)
+            : null;
 
     private bool MayHaveReceipt(EntityRequest call) => call.NeedsReceipt || call.Id.IsToken || call.Id.Time <= entity.Head.RepeatedUpTo;
 
@@ -116,7 +112,7 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
     /// <param name="request">What the upgrades have made of <paramref name="sent"/>; usually the same object.</param>
     private async ValueTask<EntityAnswer?> AnswerAsync(object sent, object request, EntityRequest? call, TurnMeter meter)
     {
-        var canonicalAsSent = await CanonicalFingerprintAsync(sent, call).ConfigureAwait(false);
+        var canonicalAsSent = CanonicalFingerprintOf(sent, call);
         var isUpgraded = canonicalAsSent is not null && !ReferenceEquals(sent, request);
         var canonical = isUpgraded ? entity.Host.Messages.CanonicalFingerprintOf(request) : canonicalAsSent;
         if (call is not null && MayHaveReceipt(call))
@@ -139,7 +135,6 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
                 return ReadReceipt(lookup);
         }
 
-        var storesAlias = call?.Alias is not null && await entity.CommitsAtAsync(JournalMachine.NinthLevel).ConfigureAwait(false);
         var start = Stopwatch.GetTimestamp();
         var origin = new CallOrigin(entity.Name, call?.Id ?? RequestId.New(), (IReadOnlyList<string>?)call?.Callers ?? [])
         {
@@ -153,9 +148,9 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
             return decision.Answer;
         decision.Changes.Commit.Trace = meter.Next;
         decision.Answer.CanonicalFingerprint = canonical;
-        if (storesAlias)
+        if (call?.Alias is not null)
         {
-            decision.Changes.Commit.Alias = call!.Alias;
+            decision.Changes.Commit.Alias = call.Alias;
             decision.Answer.StoredBy = call.Id;
         }
 

@@ -71,13 +71,6 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         }
     }
 
-    /// <summary>True when a commit would find the level. A new journal is given a moment to reach it.</summary>
-    public async ValueTask<bool> CommitsAtAsync(int level)
-    {
-        await host.Journal.WriterAsync(Address.PersistenceId).ConfigureAwait(false);
-        return await Journal.HasLevelAsync(level).ConfigureAwait(false);
-    }
-
     /// <summary>False when an earlier instance has committed late. The entity must then be loaded again.</summary>
     public bool Confirm(long version)
     {
@@ -129,8 +122,8 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
                 return Failed(message, changes, failure, hasCaller);
             }
 
-            if (changes.NeedsUpgrade && await RequireUpgradeAsync(changes).ConfigureAwait(false) is { } refusal)
-                return refusal;
+            if (changes.Erases && ErasureRoles.FindOlderMember(host.System) is { } member)
+                return RefuseErasure(changes, member);
             if (entity.CheckReplay(changes, Address.PersistenceId, _lastEvent) is { } difference)
                 return Failed(message, changes, difference, hasCaller);
             IsLoaded = true;
@@ -194,28 +187,12 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         return events.Memory;
     }
 
-    /// <summary>Null when the commit can be stored. Until all members are upgraded, its backlog gets no context.</summary>
-    private async ValueTask<Decision?> RequireUpgradeAsync(PendingCommit changes)
+    private static Decision RefuseErasure(PendingCommit changes, string olderMember)
     {
-        var subject = changes.Erases ? "an erasure" : "the context of a message, a timer or an effect";
-        string obstacle;
-        if (!await CommitsAtAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
-            obstacle = Journal.NeedsNinthLevel(subject);
-        else if (ErasureRoles.FindOlderMember(host.System) is { } member)
-            obstacle = $"{subject} needs {VersionNames.Own} on all members: upgrade {member}";
-        else
-            return null;
-
-        if (changes.Erases)
-        {
-            changes.Clear();
-            var failure = new OperationFailedException(Outcome.Unavailable, obstacle);
-            return new Decision(EntityAnswer.Of(failure.Outcome, obstacle), changes, failure);
-        }
-
-        host.StateOf(hosted).WarnOnce($"stores its context only with its events, because {obstacle}");
-        changes.RemoveStamps();
-        return null;
+        var reason = $"an erasure needs {ReleaseVersions.OldestPeer} or later on all members: upgrade {olderMember}";
+        changes.Clear();
+        var failure = new OperationFailedException(Outcome.Unavailable, reason);
+        return new Decision(EntityAnswer.Of(failure.Outcome, reason), changes, failure);
     }
 
     private static bool IsRefusal(Exception failure) =>

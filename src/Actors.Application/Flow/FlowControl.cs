@@ -22,7 +22,7 @@ internal interface IFlowOutput
 internal sealed class FlowControl(Lock guard, IFlowOutput output, ReplySizes replies, TimeProvider time, string whyFull)
     : IThreadPoolWorkItem
 {
-    /// <summary>Half of the unsent bytes at which a node of 0.4.0 closes the connection of a client.</summary>
+    /// <summary>The most credit that one connection gets, in bytes.</summary>
     public const int MaxCredit = 8 << 20;
 
     /// <summary>For the requests of all open calls, long polls too.</summary>

@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace Actors.Flow;
 
-/// <summary>Bounds the replies that wait for one connection, when their caller has expected smaller ones or is of 0.4.0.</summary>
+/// <summary>Bounds the replies that wait for one connection, when their caller has expected smaller ones.</summary>
 /// <remarks>It counts only the replies that find the queue full, because this process may have filled it with its own messages.</remarks>
 internal sealed class UnsentReplies
 {

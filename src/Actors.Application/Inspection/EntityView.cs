@@ -129,11 +129,7 @@ internal sealed class EntityView(EntityHost host, JournalGroups groups, ActorsBu
     private async Task<List<BacklogReviews>> ReviewsAsync(EntityAddress entity, BacklogList list)
     {
         foreach (var journal in groups.Unchecked)
-        {
-            if (!await journal.Entities.HasLevelAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
-                throw new OperationFailedException(Outcome.Failed, journal.Entities.NeedsNinthLevel("the backlog of one entity"));
-        }
-
+            await journal.Entities.RequireLevelAsync().ConfigureAwait(false);
         var node = IHostedNode.Of(host.System).Node;
         return [.. groups.Names.Select(name => new BacklogReviews(node, node.Root?.Local, name, list) { Entity = entity.PersistenceId })];
     }
@@ -144,9 +140,7 @@ internal sealed class EntityView(EntityHost host, JournalGroups groups, ActorsBu
         List<IdFormat> targets = [.. declared.Durable.Values.Select(each => each.Ids)];
         var reads = groups.Unchecked.Select(journal => journal.Entities.ReadWaitingAsync(entity.PersistenceId, targets));
         var lists = await Task.WhenAll(reads).ConfigureAwait(false);
-        List<WaitingItem> items = [.. lists.SelectMany(list => list ?? [])];
-        if (lists.Contains(null))
-            return (items, "a group's leader is of an earlier release, which cannot list what waits: see 'actors backlog'");
+        List<WaitingItem> items = [.. lists.SelectMany(list => list)];
         return (items, items.Count > WaitingItems.Limit ? $"more may wait: at most {WaitingItems.Limit + 1} of each kind are shown" : null);
     }
 

@@ -68,7 +68,7 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
 
     public override string? EntityId(object message) => null;
 
-    /// <remarks>It runs in each region that a message passes, so it also stops the messages of older nodes.</remarks>
+    /// <remarks>It runs in each region that a message passes, so it also stops the messages of plain Akka senders.</remarks>
     public override string ShardId(string entityId, object? messageHint = null)
     {
         if (IsReserved(entityId))

@@ -30,7 +30,7 @@ internal sealed class GatewayPool(string application, Func<long, bool> mayCall)
         ({ } other, _) => $"the nodes run the application '{other}', and not '{application}': change the name or the seeds",
         (_, { Up: [] } view) => view.Trouble,
         (_, var view) =>
-            $"no node serves this client: it needs one of 0.4.0 or later that has entities or topics, and a quorum{view?.Unreached}",
+            $"no node serves this client: it needs one that has entities or topics, and a quorum{view?.Unreached}",
     };
 
     /// <summary>Why this client cannot call, or cannot hear one of its topics; usually null.</summary>

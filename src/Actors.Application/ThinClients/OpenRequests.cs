@@ -6,7 +6,7 @@ namespace Actors.ThinClients;
 /// <summary>The requests of one client that a node has not answered yet. It bounds them, and lets the client cancel them.</summary>
 internal sealed class OpenRequests
 {
-    /// <summary>A client with flow control stays below it. One of 0.4.0 may have 10,000 calls with 16 MiB.</summary>
+    /// <summary>A client with flow control stays below it.</summary>
     private const int MaxBytes = 2 * FlowControl.MaxOpenBytes;
 
     /// <summary>By the client's number of the call, which its repetitions share.</summary>

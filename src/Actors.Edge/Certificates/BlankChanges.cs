@@ -3,12 +3,12 @@ using Actors.Edge.Following;
 
 namespace Actors.Edge.Certificates;
 
-/// <summary>An older edge keeps only the revision of a certificate's change. It stores such blanks, and passes them on.</summary>
+/// <summary>An edge's folder from before certificates has only the revisions of their changes. It passes such blanks on.</summary>
 internal static class BlankChanges
 {
     public static bool HasBlanks(this EdgeState state) => state.Changes.Any(IsBlank);
 
-    /// <summary>The changes of a whole state. If an older edge has sent it, the known certificates stay.</summary>
+    /// <summary>The changes of a whole state. If it has blanks, the known certificates stay.</summary>
     public static IReadOnlyList<Change> KeepingCertificates(this News whole, EdgeState known) =>
         whole.Changes.Any(IsBlank) && whole.History == known.History
             ? Latest(whole.Changes.Concat(known.Changes.Where(change => change.Certificate is not null)))

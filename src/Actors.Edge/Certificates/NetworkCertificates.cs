@@ -4,7 +4,6 @@ using Actors.Edge.Control;
 using Actors.Edge.Following;
 using Actors.Edge.Settings;
 using Actors.Hosting.Configuration;
-using Actors.Wire;
 
 namespace Actors.Edge.Certificates;
 
@@ -16,7 +15,6 @@ internal sealed class NetworkCertificates(NetworkNode node) : ICertificateStore
 
     private EdgeState _state = EdgeState.Empty;
     private Dictionary<long, string[]> _hosts = [];     // by the revision of their settings
-    private bool _hasLevel;
 
     /// <summary>Lets a node order whenever it leads the control group.</summary>
     public static void Start(NetworkNode node, ClusterNode cluster, HttpMessageInvoker http)
@@ -37,20 +35,15 @@ internal sealed class NetworkCertificates(NetworkNode node) : ICertificateStore
 
     public static async Task<IReadOnlyList<CertificateStatus>> StatusAsync(NetworkNode node, DistributionRecord distribution)
     {
-        var Waits = $"orders begin when all members of the control group have run {VersionNames.Own} together";
         var hosts = distribution.Editions().SelectMany(edition => WantedBy(distribution.Id, edition, node.Settings)).ToList();
         if (hosts.Count == 0)
             return [];
-        var records = await node.Control.StoresCertificatesAsync()
-            ? RecordsOf(hosts, (await node.Control.NewsAsync(0)).Changes)
-            : RecordsOf(hosts, []).Select(record => record with { Error = Waits });
+        var records = RecordsOf(hosts, (await node.Control.NewsAsync(0)).Changes);
         return [.. records.Select(record => CertificateStatus.Of(record, node.Time.GetUtcNow()))];
     }
 
     public async Task<IReadOnlyList<HostCertificate>> WantedAsync()
     {
-        if (!(_hasLevel = _hasLevel || await node.Control.StoresCertificatesAsync()))
-            return [];
         if (await node.Control.NewsAsync(_state.Revision) is var news && _state.Accepts(news))
             _state = _state.With(news);
         _hosts = _state.Changes.Where(change => change.Distribution?.Current is not null).ToDictionary(
@@ -73,7 +66,7 @@ internal sealed class NetworkCertificates(NetworkNode node) : ICertificateStore
         return node.Edges.All.Zip(reports, (edge, report) => report switch
         {
             null => skipsSilent ? null : $"the order waits for {edge.Name}, which does not answer",
-            { Certificates: null } => $"the order waits for {edge.Name}, which runs an older version: upgrade it",
+            { Certificates: null } => $"the order waits for {edge.Name}, which reports no certificates: upgrade it",
             { Certificates: var own } when own.Revision < record.Revision => $"the order waits for {edge.Name}, which lacks the challenge",
             { Certificates: var own } when !own.Secrets.Contains(record.Attempt.Key.Secret) =>
                 $"the order waits for {edge.Name}, which lacks the secret of {node.Settings.Node}: give both the same acme.secret-file",

@@ -6,7 +6,6 @@ using Actors.Edge.Settings;
 using Actors.Edge.Signing;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Wire;
 using Akka.Configuration;
 
 namespace Actors.Edge.Control;
@@ -70,8 +69,6 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
 
     public Task<Grant> DrawAsync(string origin, Draw draw) => SubmitAsync<Grant>(new(ControlOperation.Draw, origin) { Draw = draw }, Network.PeerTimeout);
 
-    public Task<bool> CountsTrafficAsync() => HasLevelAsync(TrafficLedger.Level, Network.PeerTimeout);
-
     public Task<TrafficAccount[]> AddTrafficAsync(TrafficBatch batch) =>
         SubmitAsync<TrafficAccount[]>(new(ControlOperation.AddTraffic, Network.Node) { Traffic = batch }, Network.PeerTimeout);
 
@@ -79,7 +76,7 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
     public async Task<List<(TrafficAccount Account, TrafficAlarm? Alarm)>> TrafficAsync(DateOnly today)
     {
         List<TrafficAccount> accounts = [];
-        for (var hasMore = await CountsTrafficAsync(); hasMore;)
+        for (var hasMore = true; hasMore;)
         {
             var page = await QueryAsync<TrafficAccount[]>(new(ControlOperation.Traffic, accounts.LastOrDefault()?.Distribution ?? ""));
             accounts.AddRange(page.Select(account => account.On(today)));
@@ -105,12 +102,8 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
     public Task<SealedKey> AddAccountAsync(string name, SealedKey proposed) =>
         SubmitAsync<SealedKey>(new(ControlOperation.AddAccount, name) { AccountKey = proposed });
 
-    public Task<bool> StoresCertificatesAsync() => HasLevelAsync(CertificateLedger.Level);
-
     /// <summary>Ends the wait of a group that has lost its settings. Returns the revision with which the edges drop all sites.</summary>
-    public async Task<long> BeginEmptyAsync() => await HasLevelAsync(LostState.Level)
-        ? await SubmitAsync<long>(new(ControlOperation.BeginEmpty))
-        : throw GroupOperator.Refused($"the control group can begin empty when all its members have run {VersionNames.Own} together");
+    public Task<long> BeginEmptyAsync() => SubmitAsync<long>(new(ControlOperation.BeginEmpty));
 
     public Task<Change> FindAsync(string name) => QueryAsync<Change>(new(ControlOperation.Find, name));
 
@@ -137,18 +130,6 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
     /// <summary>About the newest settings of the distribution that has changed.</summary>
     public IReadOnlyList<string> WarningsOf(Change change) =>
         TryRead(change.Distribution?.Editions().LastOrDefault()?.Json)?.WarningsAt(Network.Local) ?? [];
-
-    private async Task<bool> HasLevelAsync(byte level, TimeSpan? timeout = null)
-    {
-        try
-        {
-            return await QueryAsync<int>(new(ControlOperation.Level), timeout) >= level;
-        }
-        catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
-        {
-            return false;       // an older member does not know the query
-        }
-    }
 
     /// <summary>These may stay, so that they hold up no other change and can be corrected one by one.</summary>
     private IReadOnlyList<string> MisleadingIn(string? stored) => TryRead(stored)?.Misleading ?? [];

@@ -69,12 +69,12 @@ internal sealed class Detours(NetworkNode node, Follower follower, Origins origi
                select edge;
 
         bool IsCutOff(WatchedEdge edge) => servers.All(server =>
-            edge.Report!.DeadPaths?.Contains(server) is true || (isCachedRead && edge.Report.HungPaths?.Contains(server) is true));
+            edge.Report!.DeadPaths.Contains(server) || (isCachedRead && edge.Report.HungPaths.Contains(server)));
     }
 
     /// <summary>A relay with other settings would refuse. gRPC needs HTTP/2, which edges do not speak with each other.</summary>
     private WatchedEdge? RelayFor(OutgoingRequest request, Route route) => !route.Behavior.TakesDetours || request.NeedsHttp2
         ? null
         : Around(route.Behavior.Servers, Origins.IsCachedRead(request, route.Behavior))
-            .FirstOrDefault(edge => edge.Report!.DeadPaths is not null && follower.Sites.IsAt(edge.Name, route.Site));
+            .FirstOrDefault(edge => follower.Sites.IsAt(edge.Name, route.Site));
 }

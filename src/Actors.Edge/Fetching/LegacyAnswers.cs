@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Actors.Edge.Fetching;
 
-/// <summary>Judges the answers of edges of an earlier version, which may have stored one user's answer for all.</summary>
+/// <summary>Judges the answers of edges of the last release, which may have stored one user's answer for all.</summary>
 internal static class LegacyAnswers
 {
     /// <summary>In <see cref="PeerRequest.Header"/> of an answer: its edge shares a personal answer only if that is public.</summary>

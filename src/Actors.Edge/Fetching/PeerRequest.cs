@@ -33,13 +33,12 @@ internal sealed record PeerRequest(Role Role, string Distribution, long Edition,
     private const string ByProxy = "by-proxy";
     private const string Checked = "checked";
 
-    /// <summary>The viewer has come through a trusted proxy. An edge of an earlier version neither sends nor reads it.</summary>
+    /// <summary>The viewer has come through a trusted proxy.</summary>
     public bool IsByProxy { get; init; }
 
-    /// <summary>An edge of an earlier version neither sends nor reads it.</summary>
     public Viewer? Viewer { get; init; }
 
-    /// <summary>The sender takes <see cref="LegacyAnswers.Mark"/> out of the answer. An earlier version would pass it on.</summary>
+    /// <summary>The sender takes <see cref="LegacyAnswers.Mark"/> out of the answer. The last release sends its own only then.</summary>
     public bool WantsMark { get; init; }
 
     public static string FailureOf(string error) => $"actors; error={error}";

@@ -73,7 +73,7 @@ internal sealed class SecondCopies(NetworkNode node, Owners owners, Neighbours n
     {
         var request = new OutgoingRequest(HttpMethod.Get, copy.Vary.ToHeaders());
         request.Headers.CacheControl = "no-cache";      // the deputy may have an older version
-        request.Headers.IfRange = copy.Headers["ETag"]; // names the version; an edge of an earlier release ignores it without a range
+        request.Headers.IfRange = copy.Headers["ETag"]; // names the version
         Interlocked.Increment(ref _open);
         node.Jobs.Start(nameof(Offer), async stop =>
         {

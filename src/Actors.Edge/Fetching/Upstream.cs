@@ -60,7 +60,7 @@ internal sealed class Upstream
 
     private async Task<HttpResponseMessage> SendAsync(OutgoingRequest request, NetworkVisit visit, CancellationToken cancellation)
     {
-        // An edge of an earlier version would leave its connection to the origin logged in.
+        // A login belongs to one connection to the origin, so no other edge gets it.
         var copy = ConnectionLoginHandler.IsLogin(request.Headers.Authorization) ? null
             : request.Fetch is null ? await PartFromEdgesAsync(request, visit, cancellation)
             : await FromEdgesAsync(request, visit, cancellation);

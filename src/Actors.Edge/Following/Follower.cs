@@ -128,7 +128,7 @@ internal sealed class Follower
             : Task.CompletedTask;
 
     /// <summary>Answers <see cref="AskNeighbourAsync"/>. Only a question that is passed on to the control group can renew the asker's lease.</summary>
-    /// <param name="asker">Null for an edge of an earlier version.</param>
+    /// <param name="asker">Null for a question without a name.</param>
     /// <returns>Null for an edge that this one does not count.</returns>
     public async Task<News?> NewsForAsync(long after, string? asker)
     {

@@ -27,20 +27,20 @@ internal sealed record EdgeReport(
     IReadOnlyDictionary<string, double> RoundTrips, IReadOnlyDictionary<string, double> OriginLatencies,
     IReadOnlyDictionary<string, string> Refusals, IReadOnlyDictionary<string, Trial> Trials, long LastWithdrawal)
 {
-    /// <summary>The edge's own <see cref="Settings.NetworkSettings.Bound"/>. Null from an older program.</summary>
+    /// <summary>The edge's own <see cref="Settings.NetworkSettings.Bound"/>.</summary>
     public TimeSpan? Bound { get; init; }
 
-    /// <summary>The edge's own <see cref="Settings.NetworkSettings.Domain"/>. Null from an older program.</summary>
+    /// <summary>The edge's own <see cref="Settings.NetworkSettings.Domain"/>.</summary>
     public string? Domain { get; init; }
 
     /// <inheritdoc cref="Settings.EdgeAddress.Weight"/>
     public int Weight { get; init; } = Settings.EdgeAddress.UsualWeight;
 
-    /// <summary>The origins that give the edge no answer. Null from an older program, which relays no requests either.</summary>
-    public IReadOnlyList<string>? DeadPaths { get; init; }
+    /// <summary>The origins that give the edge no answer.</summary>
+    public IReadOnlyList<string> DeadPaths { get; init; } = [];
 
-    /// <summary>The origins at which the edge's reads of cached paths time out. Null from an older program.</summary>
-    public IReadOnlyList<string>? HungPaths { get; init; }
+    /// <summary>The origins at which the edge's reads of cached paths time out.</summary>
+    public IReadOnlyList<string> HungPaths { get; init; } = [];
 
     /// <summary>The edge has no settings, so it serves nothing.</summary>
     public bool IsJoining { get; init; }
@@ -51,7 +51,6 @@ internal sealed record EdgeReport(
     /// <summary>Some edges that have lately returned (true) or fallen silent (false).</summary>
     public IReadOnlyDictionary<string, bool> Rumours { get; init; } = new Dictionary<string, bool>();
 
-    /// <summary>Null from an older program.</summary>
     public CertificateReport? Certificates { get; init; }
 
     /// <summary>The first misleading setting of some distributions, by id. See <see cref="Settings.Spellings"/>.</summary>

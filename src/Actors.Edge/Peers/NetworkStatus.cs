@@ -119,7 +119,7 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
                     : $"has never answered {node.Settings.Node} at {probes.Address}, so DNS names that address untested";
             }
 
-            foreach (var origin in edge.IsLive ? edge.Report!.DeadPaths ?? [] : [])
+            foreach (var origin in edge.IsLive ? edge.Report!.DeadPaths : [])
                 yield return $"gets no answer from the origin {origin}";
             if (edge.Report?.ControlRefusal is { } refusal && reports.Find(report => report.ControlRefusal == refusal)?.Name == edge.Name)
                 yield return $"gets no changes, because {refusal}";

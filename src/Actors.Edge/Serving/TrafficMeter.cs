@@ -23,7 +23,6 @@ internal sealed class TrafficMeter(NetworkNode node, Follower follower)
     private long _number;
     private Dictionary<string, long> _batched = [];
     private HashSet<string> _unserved = [];
-    private bool _isCounted;
 
     /// <summary>About the distributions that have passed their alarm.</summary>
     public IReadOnlyList<SiteWarning> Warnings { get; private set; } = [];
@@ -41,13 +40,10 @@ internal sealed class TrafficMeter(NetworkNode node, Follower follower)
         try
         {
             // While the group is away, new bytes wait in the counters, and not as further batches.
-            if (await TrySendAsync())
-            {
-                BatchNewBytes();
-                if (await TrySendAsync())
-                    ForgetDeleted();
-            }
-
+            await SendAsync();
+            BatchNewBytes();
+            await SendAsync();
+            ForgetDeleted();
             Warn();
         }
         finally
@@ -86,19 +82,13 @@ internal sealed class TrafficMeter(NetworkNode node, Follower follower)
             new(bytes, new KeyValuePair<string, object?>("distribution", account.Distribution), new("period", period));
     }
 
-    /// <returns>False if the control group is too old to count.</returns>
-    private async Task<bool> TrySendAsync()
+    private async Task SendAsync()
     {
         for (; _open.TryPeek(out var batch); _open.Dequeue())
         {
-            _isCounted = _isCounted || await node.Control.CountsTrafficAsync();
-            if (!_isCounted)
-                return false;
             foreach (var account in await node.Control.AddTrafficAsync(batch))
                 _accounts[account.Distribution] = account;
         }
-
-        return true;
     }
 
     private void BatchNewBytes()

@@ -17,7 +17,6 @@ internal sealed record NewRun(string Kind)
 
     public string? As { get; init; }
 
-    /// <summary>Left out when it is null, because older nodes refuse the member.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? Replace { get; init; }
 
@@ -55,7 +54,7 @@ internal sealed record NewRun(string Kind)
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record TargetLoan(string Label, byte[]? Key = null)
 {
-    /// <summary>These only open earlier backups. A legacy node refuses the member, even when it is null.</summary>
+    /// <summary>These only open earlier backups.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<byte[]>? OldKeys { get; init; }
 }
@@ -105,8 +104,6 @@ internal sealed record BackupEntry(
 }
 
 /// <summary>The answer to <c>GET /v1/backups</c>, oldest first.</summary>
-/// <param name="Spans">Null from an older node.</param>
-/// <param name="Timelines">Null from an older node.</param>
 internal sealed record BackupList(
     IReadOnlyList<BackupEntry> Backups, IReadOnlyList<BackupSpan>? Spans = null, IReadOnlyList<BackupTimeline>? Timelines = null)
 {

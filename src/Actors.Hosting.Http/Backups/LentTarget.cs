@@ -16,10 +16,10 @@ internal sealed class LentTarget(string name, CancellationToken ended) : IBackup
     /// <summary>Describes a request: <c>NUMBER VERB MAX-BYTES /PATH</c>.</summary>
     public const string Header = "Actors-File-Request";
 
-    /// <summary>On a request for a listing: the node also reads the lines of <see cref="LineOf"/>. A legacy client ignores it.</summary>
+    /// <summary>On a request for a listing: the node also reads the lines of <see cref="LineOf"/>.</summary>
     public const string SizesHeader = "Actors-File-Sizes";
 
-    /// <summary>On a failure: the node may try again. A legacy node ignores it.</summary>
+    /// <summary>On a failure: the node may try again.</summary>
     public const string TransientHeader = "Actors-File-Transient";
 
     public const int MaxFailureBytes = 4096;

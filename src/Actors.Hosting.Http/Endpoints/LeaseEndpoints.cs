@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text;
 using Actors.Persistence;
 using Actors.Replication;
-using Actors.Wire;
 using Microsoft.AspNetCore.Http;
 using static Actors.Hosting.Http.ApiContent;
 using static Actors.Hosting.Http.ApiParameter;
@@ -111,11 +110,8 @@ internal static class LeaseEndpoints
 
     private static async Task CreateGroupAsync(ApiRequest request)
     {
-        // A released program would get the definition of a group with a state machine that it does not know.
-        var (_, error) = request.Get<IGroupCatalog>() is GroupCatalog { MayHaveReleasedNodes: true }
-            ? (default, $"not all nodes have run {VersionNames.Own} yet")
-            : await request.Get<IGroupCatalog>().TryCreateAsync(
-                DefaultGroup, new Dictionary<string, string> { ["state-machine"] = LeaseMachine.Name });
+        var (_, error) = await request.Get<IGroupCatalog>().TryCreateAsync(
+            DefaultGroup, new Dictionary<string, string> { ["state-machine"] = LeaseMachine.Name });
         if (AwaitsCreation(request))
             throw new ProblemException(Problem.Of(Outcome.Unavailable, $"this node has not started group '{DefaultGroup}': {error}"));
     }

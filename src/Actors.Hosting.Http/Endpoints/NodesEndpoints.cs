@@ -24,7 +24,7 @@ internal sealed record NodesDocument(string ClusterId, string Condition, IReadOn
 /// <summary>The body of <c>POST /v1/decommissions</c>.</summary>
 internal sealed record NewDecommission(IReadOnlyList<string> Nodes, bool Dead = false)
 {
-    /// <summary>See <see cref="IClusterAdmin.ForceDecommissionAsync"/>. Left out when false: older nodes do not know it.</summary>
+    /// <summary>See <see cref="IClusterAdmin.ForceDecommissionAsync"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Force { get; init; }
 }

@@ -13,7 +13,7 @@ internal sealed record Sample(long Second, IReadOnlyList<int> Latencies, int Lag
     /// <summary>The size of a sample in a file.</summary>
     public const int Bytes = 8 + (4 * 3) + (4 * LatencyCounts.Steps);
 
-    /// <summary>The node was a member of a group without a leader. Nodes of earlier releases read it as no lag.</summary>
+    /// <summary>The node was a member of a group without a leader.</summary>
     public const int UnknownLag = -1;
 
     /// <summary>The nodes that led the groups of this node, and so know their lag. The file does not keep them.</summary>

@@ -15,16 +15,11 @@ internal static class ClientFrames
     /// <summary>A return address is this, the id, and the path of an actor.</summary>
     public const string Scheme = "client:";
 
-    /// <summary>Begins the id of a client node that fetches large answers in parts. Released ids have only hexadecimal digits.</summary>
-    /// <remarks>The mark is in the id, because the tail of a chain learns only the return address of a client.</remarks>
+    /// <summary>Begins the id of each client node. A node of the last release sends large answers in parts only to such an id.</summary>
     public const string FetchesParts = "p";
 
     /// <summary>No frame of Akka.Remote begins like this.</summary>
     private static ReadOnlySpan<byte> Title => "actors client 1\n"u8;
-
-    /// <summary>True for the return address of a client node that takes a large answer only in one frame.</summary>
-    public static bool IsOfReleasedClient(string address) =>
-        address.StartsWith(Scheme, StringComparison.Ordinal) && !address.StartsWith(Scheme + FetchesParts, StringComparison.Ordinal);
 
     public static ByteString First(string id) => ByteString.CopyFrom([.. Title, .. Encoding.ASCII.GetBytes(id)]);
 

@@ -14,10 +14,10 @@ internal interface IGatewayEnd
 }
 
 /// <summary>Lets the calls of entities and topics share the connections of client nodes.</summary>
-/// <remarks>A released process closes a connection at an unknown frame. So the client marks its id, and the node speaks first.</remarks>
+/// <remarks>Not every process reads these frames. So the client marks its id, and the node speaks first.</remarks>
 internal sealed class GatewayPort : IExtension
 {
-    /// <summary>Begins the id of a client that reads these frames. The second letter of a released id is a hexadecimal digit.</summary>
+    /// <summary>Begins the id of a client that reads these frames. The second letter of any other id is a hexadecimal digit.</summary>
     public const string ClientMark = ClientFrames.FetchesParts + "g";
 
     /// <summary>Makes this process's end of a connection. Set it before the node starts.</summary>

@@ -79,8 +79,6 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
 
     int IPeers.MaxMessageBytes(string address)
     {
-        if (ClientFrames.IsOfReleasedClient(address))
-            return NodeConnection.MaxFrameBytes;
         var path = _clients.TryGetValue(address, out var known) ? known.Path : SystemPeers.Parse(address);
         return _provider.DefaultAddress.Equals(path?.Address) ? int.MaxValue : _connections.MaxMessageBytes;
     }

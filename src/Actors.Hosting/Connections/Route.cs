@@ -6,7 +6,7 @@ namespace Actors.Hosting.Connections;
 /// <summary>The way of messages to one other process: a direct connection while there is one, otherwise Akka.Remote. Thread-safe.</summary>
 /// <remarks>
 /// All messages take the same path at a time. Each change of path has a number, which the receiver learns with every message. It drops messages of earlier paths, so no message overtakes
-/// another. A process of version 0.1.0 knows no numbers and has no direct connections. It gets messages as before.
+/// another. Until the keeper of the other process has answered, messages go without a number.
 /// </remarks>
 internal sealed class Route(Address address, IActorRef keeper, QuarantineBackoff backoff)
 {

@@ -37,8 +37,6 @@ internal sealed class GroupCatalog : IGroupCatalog, IExtension
            select new CatalogKeyspace(name, given is not null, given ?? NoSettings),
     ];
 
-    public bool MayHaveReleasedNodes => _catalog is { Released.TakesEntries: true };
-
     private Catalog Catalog => _catalog ?? throw new OperationFailedException(
         Outcome.Unavailable, $"actors.nodes names more than {RootRules.MaxNodes} nodes, so nothing can be created or deleted");
 

@@ -73,7 +73,7 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
     private void Begin()
     {
         FindVoters();
-        // Joining a running cluster takes less than one interval. Then this node asks no questions. Nodes of earlier versions would not understand them.
+        // Joining a running cluster takes less than one interval. Then this node asks no questions.
         Timers.StartPeriodicTimer(Name, Tick.Instance, _others.Count > 0 ? Interval : TimeSpan.Zero, Interval);
     }
 

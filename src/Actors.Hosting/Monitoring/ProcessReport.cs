@@ -5,7 +5,7 @@ namespace Actors.Hosting.Monitoring;
 /// <param name="Member">Null without Actors.Persistence, or without Akka.Cluster.</param>
 internal sealed record ProcessReport(ProcessUsage Usage, bool IsClient, MemberReport? Member)
 {
-    /// <summary>Null without Actors.Persistence, and before 0.3.0.</summary>
+    /// <summary>Null without Actors.Persistence.</summary>
     public SqlReport? Sql { get; init; }
 
     /// <summary>False when a list has a null, which JSON allows.</summary>
@@ -34,7 +34,6 @@ internal sealed record ProcessUsage(double ProcessorSeconds, double UptimeSecond
 /// <param name="Failover">Null without fast failover.</param>
 internal sealed record MemberReport(string Run, IReadOnlyList<RegionCount> Regions, FailoverReport? Failover)
 {
-    /// <summary>Null before 0.4.0.</summary>
     public ProgramReport? Program { get; init; }
 }
 

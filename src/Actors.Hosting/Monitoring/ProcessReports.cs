@@ -26,11 +26,11 @@ internal static class ProcessReports
         };
     }
 
-    /// <summary>Null when the process does not answer, or has a version without reports.</summary>
+    /// <summary>Null when the process does not answer, or serves no reports.</summary>
     public static async Task<ProcessReport?> AskAsync(ActorSystem system, Address address) =>
         (await TryAskAsync(system, address).ConfigureAwait(false)).Report;
 
-    /// <summary>A version without reports answers, but has none.</summary>
+    /// <summary>A process that serves no reports answers too.</summary>
     public static async Task<(bool HasAnswered, ProcessReport? Report)> TryAskAsync(ActorSystem system, Address address)
     {
         var provider = ((ExtendedActorSystem)system).Provider;
@@ -40,7 +40,7 @@ internal static class ProcessReports
         using var limit = new CancellationTokenSource(Timeout);
         try
         {
-            // An older version answers this at once. The request itself would cost a timeout here, and a dead letter there.
+            // A process without reports answers this at once. The request itself would cost a timeout here, and a dead letter there.
             var identity = await responder.Ask<ActorIdentity>(new Identify(null), limit.Token).ConfigureAwait(false);
             if (identity.Subject is null)
                 return (HasAnswered: true, Report: null);

@@ -63,17 +63,8 @@ internal static class BacklogCommand
         return ExitCode.Ok;
     }
 
-    private static async Task<IReadOnlyList<BacklogItem>> ReadAsync(ClientContext context, Backlog backlog, string list, int limit)
-    {
-        try
-        {
-            return (await context.ReadAsync($"{backlog.Path}?list={list}&limit={limit}{backlog.Query}")).As<BacklogDocument>().Items;
-        }
-        catch (CommandException e) when (list is "effects" && e.ExitCode is ExitCode.Usage)
-        {
-            return [];      // a node of an earlier release lacks this list
-        }
-    }
+    private static async Task<IReadOnlyList<BacklogItem>> ReadAsync(ClientContext context, Backlog backlog, string list, int limit) =>
+        (await context.ReadAsync($"{backlog.Path}?list={list}&limit={limit}{backlog.Query}")).As<BacklogDocument>().Items;
 
     private static async Task WarnAsync(ClientContext context, Backlog backlog, string query)
     {

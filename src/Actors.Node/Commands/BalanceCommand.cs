@@ -39,7 +39,7 @@ internal static class BalanceCommand
     {
         var blocked = state.Blocked.GetValueOrDefault(node, []).Length;
         var when = state.On ? "now" : "after 'actors balance on'";
-        if (state.Moving.GetValueOrDefault(node) is not [])     // an older node does not say what moves
+        if (state.Moving.GetValueOrDefault(node) is not [])
             yield return $"copies of shards move {(isDrained ? "away from" : "to")} {node} {when}; 'actors shards' shows how far they are";
         else if (blocked == 0)
             yield return $"{node} holds no shards, and gets none";

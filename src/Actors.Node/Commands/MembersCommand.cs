@@ -59,7 +59,7 @@ internal static class MembersCommand
                 + $"again{(group.Keyspace is null ? "" : " while balancing is on")}, which may undo this");
         }
 
-        // A token for one group may not list the nodes, and a released node cannot.
+        // A token for one group may not list the nodes.
         if (!joins && await context.Client.SendAsync("/v1/nodes", uri => new(HttpMethod.Get, uri)) is { IsOk: true } answer)
         {
             var held = answer.As<NodesDocument>().Nodes.Where(each => each.Name == node).SelectMany(each => each.Groups);

@@ -52,7 +52,7 @@ internal static class StatusCommand
         });
     }
 
-    // A node of an older version lacks the route.
+    // The status is shown also when this request is refused.
     private static async Task<ApplicationDocument> ApplicationAsync(ClientContext context)
     {
         var answer = await context.Client.SendAsync("/v1/application", uri => new HttpRequestMessage(HttpMethod.Get, uri));

@@ -42,36 +42,25 @@ internal readonly record struct DueEntity(string Id, byte[] Cursor);
 
 internal readonly record struct Page<T>(List<T> Items, bool HasMore);
 
-/// <summary>Reads and writes the rows of entities in one group. A leader of an earlier version has none, and is read as such.</summary>
+/// <summary>Reads and writes the rows of entities in one group.</summary>
 internal sealed class EntityJournal(JournalClient journal)
 {
     private readonly WriteBatches _batches = new(journal.SubmitAsync, journal.Time);
-    private volatile int _level;
+    private volatile bool _hasLevel;
 
     public JournalClient Events => journal;
 
-    /// <summary>A level never falls, so only a group below it is asked each time.</summary>
-    /// <exception cref="OperationFailedException">The group does not answer.</exception>
-    public async ValueTask<bool> HasLevelAsync(int level)
-    {
-        if (_level >= level)
-            return true;
-        var current = (await journal.LayoutAsync().ConfigureAwait(false)).Level;
-        _level = Math.Max(_level, current);
-        return current >= level;
-    }
-
-    public string NeedsNinthLevel(string subject) =>
-        $"{subject} needs level 9 of group '{journal.Group.Id}': start all nodes with {VersionNames.Own}";
-
+    /// <summary>A leader of the last release keeps its group below the level while a node is missing.</summary>
     /// <exception cref="OperationFailedException">The group is below the level, or does not answer.</exception>
     public async ValueTask RequireLevelAsync()
     {
-        if (!await HasLevelAsync(JournalMachine.EighthLevel).ConfigureAwait(false))
+        if (!_hasLevel && (await journal.LayoutAsync().ConfigureAwait(false)).Level < JournalMachine.NinthLevel)
         {
             throw new OperationFailedException(
-                Outcome.Unavailable, $"an Entity needs level 8 of group '{journal.Group.Id}': start all nodes with 0.4.0 or later");
+                Outcome.Unavailable, $"an Entity needs level 9 of group '{journal.Group.Id}': run {VersionNames.Own} on all its nodes");
         }
+
+        _hasLevel = true;       // a level never falls
     }
 
     /// <exception cref="OperationFailedException">Nothing was stored, or with the outcome Unknown, perhaps all.</exception>
@@ -88,7 +77,6 @@ internal sealed class EntityJournal(JournalClient journal)
         return ((CommitResult)answer.Byte(), answer.Int64());
     }
 
-    /// <summary>Needs level 9.</summary>
     /// <exception cref="OperationFailedException">Nothing was stored, or with the outcome Unknown, perhaps all.</exception>
     public async Task<MarkResult> MarkAsync(ParcelMark mark)
     {
@@ -99,10 +87,7 @@ internal sealed class EntityJournal(JournalClient journal)
 
     public async Task<EntityStart> ReadStartAsync(string id)
     {
-        var bytes = await AskAsync(Begin(EntityQuery.Start, id)).ConfigureAwait(false);
-        if (bytes.IsEmpty)
-            return await ReadOrdinaryStartAsync(id).ConfigureAwait(false);
-        var answer = new ByteReader(bytes);
+        var answer = new ByteReader(await journal.QueryAsync(Begin(EntityQuery.Start, id)).ConfigureAwait(false));
         return new EntityStart(EntityHead.Read(ref answer), answer.Int64(), answer.Int64(), answer.Int64(), answer.Int64())
         {
             HasInbox = answer.Bool(),
@@ -119,9 +104,7 @@ internal sealed class EntityJournal(JournalClient journal)
             var query = Begin(EntityQuery.Receipt, id);
             query.Block(request.Encode());
             query.Int32(receipt.Length);
-            var answer = new ByteReader(await AskAsync(query).ConfigureAwait(false));
-            if (answer.Remaining == 0)
-                return default;
+            var answer = new ByteReader(await journal.QueryAsync(query).ConfigureAwait(false));
             var lookup = new ReceiptLookup(answer.Int64(), answer.Bool(), Answer: default);
             var length = answer.Int32();
             receipt.Raw(answer.Block().Span);
@@ -143,32 +126,29 @@ internal sealed class EntityJournal(JournalClient journal)
     {
         var query = Begin(EntityQuery.Due, list);
         query.Block(after);
-        var answer = new ByteReader(await AskAsync(query).ConfigureAwait(false));
+        var answer = new ByteReader(await journal.QueryAsync(query).ConfigureAwait(false));
         return ReadPage(ref answer, (key, id) => new DueEntity(Encoding.UTF8.GetString(id), key[list.Length..]));
     }
 
     /// <summary>Null when no handler may claim an effect of the entity now.</summary>
     public async Task<EffectOffer?> FindEffectAsync(string id)
     {
-        var answer = new ByteReader(await AskAsync(Begin(EntityQuery.Effect, id)).ConfigureAwait(false));
+        var answer = new ByteReader(await journal.QueryAsync(Begin(EntityQuery.Effect, id)).ConfigureAwait(false));
         if (answer.Remaining == 0)
             return null;
         var note = EffectNote.Decode(answer.Block().ToArray());
         return new EffectOffer(answer.Int64(), note.Id, answer.Int32(), answer.Block().ToArray()) { Key = note.Key, Trace = note.Trace };
     }
 
-    /// <summary>Null from a leader of an earlier version.</summary>
     /// <inheritdoc cref="WaitingItems.Of" path="/param"/>
-    public async Task<List<WaitingItem>?> ReadWaitingAsync(string id, IReadOnlyList<IdFormat> targets)
+    public async Task<List<WaitingItem>> ReadWaitingAsync(string id, IReadOnlyList<IdFormat> targets)
     {
         for (List<WaitingItem> items = []; ;)
         {
             var query = Begin(EntityQuery.Waiting, id);
             WaitingItems.WriteTargets(query, targets);
             query.Int32(items.Count);
-            var answer = new ByteReader(await AskAsync(query).ConfigureAwait(false));
-            if (answer.Remaining == 0)
-                return null;
+            var answer = new ByteReader(await journal.QueryAsync(query).ConfigureAwait(false));
             var page = ReadPage(ref answer, (key, row) => new WaitingItem(Encoding.UTF8.GetString(key), WaitingRow.Decode(row)));
             items.AddRange(page.Items);
             if (!page.HasMore)
@@ -181,7 +161,7 @@ internal sealed class EntityJournal(JournalClient journal)
 
     /// <summary>True while a message, a timer or an effect of the id waits.</summary>
     public async Task<bool> HasBacklogAsync(string id) =>
-        (await AskAsync(Begin(EntityQuery.HasBacklog, id)).ConfigureAwait(false)).Span is [1];
+        (await journal.QueryAsync(Begin(EntityQuery.HasBacklog, id)).ConfigureAwait(false)).Span is [1];
 
     private static ByteWriter Begin(EntityQuery kind, string id) => Begin(kind, Encoding.UTF8.GetBytes(id));
 
@@ -195,29 +175,9 @@ internal sealed class EntityJournal(JournalClient journal)
 
     private static Page<T> ReadPage<T>(ref ByteReader answer, Func<byte[], byte[], T> read)
     {
-        var page = new Page<T>([], HasMore: answer.Remaining > 0 && answer.Bool());
+        var page = new Page<T>([], HasMore: answer.Bool());
         while (answer.Remaining > 0)
             page.Items.Add(read(answer.Block().ToArray(), answer.Block().ToArray()));
         return page;
-    }
-
-    private async Task<EntityStart> ReadOrdinaryStartAsync(string id)
-    {
-        var snapshot = await journal.LoadSnapshotAsync(id, JournalMachine.AnySnapshot).ConfigureAwait(false);
-        var first = (await journal.ReadAsync(id, from: 1, to: 0).ConfigureAwait(false)).Next;
-        var highest = await journal.HighestAsync(id).ConfigureAwait(false);
-        return new EntityStart(EntityHead.None, highest, Deleted: first - 1, snapshot?.Number ?? -1, Skipped: 0);
-    }
-
-    private async Task<ReadOnlyMemory<byte>> AskAsync(ByteWriter query)
-    {
-        try
-        {
-            return await journal.QueryAsync(query).ConfigureAwait(false);
-        }
-        catch (OperationFailedException e) when (JournalMachine.UnknownQuery.Matches(e.Message))
-        {
-            return default;
-        }
     }
 }

@@ -3,7 +3,7 @@ using Actors.Wire;
 namespace Actors.Persistence.EntityStore;
 
 /// <summary>What a message, a timer or an effect inherits from its request. A return or a result brings it back.</summary>
-/// <remarks>It looks like the header of an unknown serializer. So an earlier release lets the item wait, and loses nothing.</remarks>
+/// <remarks>It looks like the header of an unknown serializer.</remarks>
 /// <param name="Context">The caller's context as JSON; empty for none.</param>
 /// <param name="Erasure">The last erasure of the entity that has made the item; 0 for none.</param>
 internal readonly record struct PayloadStamp(string Context, long Erasure)

@@ -3,7 +3,7 @@ using Actors.Wire;
 namespace Actors.Persistence;
 
 /// <summary>The event that stands in place of all earlier events of an erased entity. It has only a time.</summary>
-/// <remarks>The journal hides it from each reader that does not ask for it, so programs of earlier releases never see one.</remarks>
+/// <remarks>The journal hides it from each reader that does not ask for it.</remarks>
 internal static class ErasureMark
 {
     private static readonly byte[] AfterTime = Create(timestamp: 0)[sizeof(long)..];

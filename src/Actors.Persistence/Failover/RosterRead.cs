@@ -19,7 +19,7 @@ internal readonly record struct RosterQuery(long Key, long Answers, long Version
     public static RosterQuery Read(ref ByteReader reader) =>
         new(reader.Int64(), reader.Int64(), reader.Int64(), new HeartbeatMark(reader.Int64(), reader.Int64()));
 
-    /// <summary>It extends the query for the layout. So a replica of an earlier version answers too, with the layout alone.</summary>
+    /// <summary>It extends the query for the layout. Below its level, a group answers with the layout alone.</summary>
     public byte[] ToArray()
     {
         var writer = new ByteWriter(64);

@@ -27,7 +27,7 @@ internal sealed class IdScan
     public static async Task<IdScan> RunAsync(SqlSource sql, ImportTarget journal, CancellationToken stop)
     {
         var (scan, state) = (new IdScan(sql, journal, stop), await journal.StateAsync().ConfigureAwait(false));
-        var numbers = new Part(ids => sql.Events.SummariesAsync(ids, state.Copied, stop), NumbersOf, scan.OtherNumbers);
+        var numbers = new Part(ids => sql.Events.SummariesAsync(ids, state.Copied, stop), all => all.Numbers, scan.OtherNumbers);
         var snapshots = new Part(ids => sql.SnapshotSummariesAsync(ids, stop), all => all.Snapshots, scan.OtherSnapshots);
         return await sql.Timeouts.MeasureScanAsync(async () =>
         {
@@ -35,8 +35,6 @@ internal sealed class IdScan
             await scan.CompareAsync(snapshots, state.IdsWithSnapshots).ConfigureAwait(false);
             return scan;
         }).ConfigureAwait(false);
-
-        IdSummary NumbersOf(IdSummary all) => journal.HasEventSums ? all.Numbers : all.Numbers with { EventSum = 0 };
     }
 
     /// <param name="expected">How many ids have this part in the journal.</param>

@@ -23,8 +23,6 @@ internal static class ImportDiscard
         var layout = await journal.Client.LayoutAsync().ConfigureAwait(false);
         if (layout.Import is ImportPhase.None)
             throw Refused("has no import, so there is nothing to discard");
-        if (layout.Level < JournalMachine.SeventhLevel)
-            throw Refused($"cannot discard yet, because {SqlImport.NeedsLevel}");
 
         var (_, lastPlace, _) = await journal.Client.ReadAllAsync("", 0, 0).ConfigureAwait(false);
         var events = await journal.IdsAsync().SelectMany(page => page).Select(id => id.Highest - id.DeletedTo).SumAsync()

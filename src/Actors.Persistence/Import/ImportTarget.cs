@@ -14,9 +14,6 @@ internal sealed class ImportTarget(JournalClient journal)
 
     public JournalClient Client => journal;
 
-    /// <summary>False below the seventh level, where a node may not know the query for <see cref="IdSummary.EventSum"/>.</summary>
-    public bool HasEventSums { get; init; } = true;
-
     public async Task<ImportState> StateAsync() =>
         ImportState.FromAnswer(await journal.QueryAsync(JournalClient.Begin(JournalRequest.ReadImport)).ConfigureAwait(false));
 
@@ -27,12 +24,12 @@ internal sealed class ImportTarget(JournalClient journal)
         var summaries = new List<IdSummary>(ids.Count);
         while (summaries.Count < ids.Count)
         {
-            var query = JournalClient.Begin(HasEventSums ? JournalRequest.ReadSummariesWithSums : JournalRequest.ReadSummaries);
+            var query = JournalClient.Begin(JournalRequest.ReadSummariesWithSums);
             for (var next = summaries.Count; next < ids.Count && query.Length < MaxQueryBytes; next++)
                 query.Text(ids[next]);
             var answer = new ByteReader(await journal.QueryAsync(query).ConfigureAwait(false));
             while (answer.Remaining > 0)
-                summaries.Add(IdSummary.Read(ref answer, HasEventSums));
+                summaries.Add(IdSummary.Read(ref answer));
         }
 
         return summaries;

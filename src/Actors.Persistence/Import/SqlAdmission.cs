@@ -66,8 +66,8 @@ internal sealed class SqlAdmission
     {
         var layout = await journal.Client.LayoutAsync().ConfigureAwait(false);
 
-        // The last comparison may be under way. Below this level, this process could not take over from an owner that has stopped.
-        var mayMeetSwitch = _verdict is not Verdict.Admitted && layout.Level >= JournalMachine.SeventhLevel;
+        // The last comparison may be under way.
+        var mayMeetSwitch = _verdict is not Verdict.Admitted;
         var state = mayMeetSwitch ? await journal.StateAsync().ConfigureAwait(false) : new ImportState { Phase = layout.Import };
         Become(state switch
         {

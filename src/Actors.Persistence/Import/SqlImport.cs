@@ -13,7 +13,6 @@ namespace Actors.Persistence.Import;
 internal sealed class SqlImport
 {
     public const string NeedsEmptyGroup = "the import needs a journal with one group and no data of its own. For others, use JournalCopy";
-    public const string NeedsLevel = "it needs level 7 of the journal: start all nodes with 0.4.0 or later";
 
     private static readonly TimeSpan BeatPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
@@ -77,9 +76,7 @@ internal sealed class SqlImport
         try
         {
             var client = await _groups.UngatedAsync(0).ConfigureAwait(false);
-            var layout = await client.LayoutAsync().ConfigureAwait(false);
-            var journal = new ImportTarget(client) { HasEventSums = layout.Level >= JournalMachine.SeventhLevel };
-            return await new VerificationRun(_sql, journal, stop).RunAsync().ConfigureAwait(false);
+            return await new VerificationRun(_sql, new ImportTarget(client), stop).RunAsync().ConfigureAwait(false);
         }
         catch (Exception e) when (e is DbException or InvalidDataException)
         {
@@ -128,12 +125,6 @@ internal sealed class SqlImport
                 return;
             _plan.Refuse();
             throw new InvalidDataException(NeedsEmptyGroup);
-        }
-
-        if (layout.Import is not ImportPhase.Switched && layout.Level < JournalMachine.SeventhLevel)
-        {
-            _progress.Wait(NeedsLevel);
-            return;
         }
 
         var state = _progress.State = await journal.StateAsync().ConfigureAwait(false);

@@ -1,6 +1,5 @@
 using Actors.Hosting.Journals;
 using Actors.Replication;
-using Actors.Replication.Operations;
 using Actors.Wire;
 
 namespace Actors.Persistence;
@@ -12,7 +11,7 @@ internal sealed partial class JournalClient
     private const int MaxOperatorLength = 200;
 
     /// <summary>Reads a page of the persistence ids with a prefix, in the order of their bytes.</summary>
-    /// <param name="withAutomatic">True counts the automatic snapshots of entities too. A leader of 0.4.0 leaves them out.</param>
+    /// <param name="withAutomatic">True counts the automatic snapshots of entities too.</param>
     public async Task<IdPage> ListIdsAsync(string prefix, string after, int limit, bool onlyWithSkipped, bool withAutomatic = false)
     {
         var query = Begin(JournalRequest.ListIds, prefix);
@@ -20,7 +19,7 @@ internal sealed partial class JournalClient
         query.Int32(limit);
         query.Bool(onlyWithSkipped);
         query.Bool(withAutomatic);
-        var page = new ByteReader(await ListAsync(query).ConfigureAwait(false));
+        var page = new ByteReader(await QueryAsync(query).ConfigureAwait(false));
         var (hasMore, ids) = (page.Bool(), new List<JournalId>());
         while (page.Remaining > 0)
             ids.Add(new JournalId(page.Text(), page.Int64(), page.Int64(), page.Int64() is >= 0 and var last ? last : null, page.Int64()));
@@ -33,7 +32,7 @@ internal sealed partial class JournalClient
         var query = Begin(JournalRequest.ListSnapshots, id);
         query.Int64(from);
         query.Int32(limit);
-        var page = new ByteReader(await ListAsync(query).ConfigureAwait(false));
+        var page = new ByteReader(await QueryAsync(query).ConfigureAwait(false));
         var (hasMore, snapshots) = (page.Bool(), new List<StoredSnapshot>());
         while (page.Remaining > 0)
             snapshots.Add(ReadSnapshot(ref page));
@@ -41,12 +40,8 @@ internal sealed partial class JournalClient
     }
 
     /// <summary>Marks an event as skipped, or takes that back. Returns false when there is no such event.</summary>
-    /// <exception cref="OperationFailedException">The group is below the second level.</exception>
     public async Task<bool> MarkAsync(string id, long number, bool isSkipped, string by, string reason)
     {
-        await AwaitLevelAsync().ConfigureAwait(false);
-        if ((await LayoutAsync().ConfigureAwait(false)).Level < JournalMachine.SecondLevel)
-            throw NeedsUpgrade($"marks events only from level {JournalMachine.SecondLevel} of the journal on");
         var command = Begin(JournalRequest.Mark, id);
         command.Int64(number);
         command.Bool(isSkipped);
@@ -55,10 +50,10 @@ internal sealed partial class JournalClient
         return new ByteReader(await SubmitAsync(command).ConfigureAwait(false)).Bool();
     }
 
-    /// <summary>The projections with a subscription. None from a replica of an earlier version.</summary>
+    /// <summary>The projections with a subscription.</summary>
     public async Task<List<EventHolder>> ListHoldersAsync()
     {
-        var answer = new ByteReader(await TryQueryAsync(Begin(JournalRequest.ListHolders)).ConfigureAwait(false) ?? default);
+        var answer = new ByteReader(await QueryAsync(Begin(JournalRequest.ListHolders)).ConfigureAwait(false));
         List<EventHolder> holders = [];
         while (answer.Remaining > 0)
             holders.Add(new EventHolder(answer.Text(), answer.Int64(), answer.Bool()));
@@ -66,20 +61,11 @@ internal sealed partial class JournalClient
     }
 
     /// <summary>Removes the deleted events that are kept for a projection.</summary>
-    /// <exception cref="OperationFailedException">The group is below the sixth level.</exception>
     public async Task DropKeptEventsAsync(string projection)
     {
-        if ((await LayoutAsync().ConfigureAwait(false)).Level < JournalMachine.SixthLevel)
-            throw NeedsUpgrade($"drops kept events only from level {JournalMachine.SixthLevel} of the journal on");
         while (new ByteReader(await SubmitAsync(Begin(JournalRequest.DropKeptEvents, projection)).ConfigureAwait(false)).Bool())
         {
             // One command removes a limited number of events.
         }
     }
-
-    private async Task<ReadOnlyMemory<byte>> ListAsync(ByteWriter query) => await TryQueryAsync(query).ConfigureAwait(false)
-        ?? throw NeedsUpgrade("is read at a node of an earlier version, which cannot list ids and snapshots");
-
-    private OperationFailedException NeedsUpgrade(string reason)
-        => new(Outcome.Failed, $"group '{group.Id}' {reason}: run {VersionNames.Own} on all its nodes");
 }

@@ -18,7 +18,8 @@ internal static class ErasureRoles
     /// <summary>The member's version of the projection asks for erasures.</summary>
     public static string OfProjection(string name) => $"actors-erasures-{name}";
 
-    /// <summary>A member of an earlier release that runs entities or is in the roster; null for none.</summary>
+    /// <summary>A member from before the last release that runs entities or is in the roster; null for none.</summary>
+    /// <remarks>Such a client node greets as the last release does, so only its roles show it.</remarks>
     public static string? FindOlderMember(ActorSystem system) => Find(system, static member =>
         !member.HasRole(Known) && member.Roles.Any(role => role is AkkaMembers.Role || IsOfEntity(role)));
 

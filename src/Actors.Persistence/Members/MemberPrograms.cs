@@ -10,7 +10,7 @@ namespace Actors.Persistence.Members;
 
 /// <summary>Another member of the Akka cluster, and what is known of its program.</summary>
 /// <param name="Name">See <see cref="MemberNames.Of"/>.</param>
-/// <param name="Program">Null without an answer, before 0.4.0, and without Actors.Persistence.</param>
+/// <param name="Program">Null without an answer, and without Actors.Persistence.</param>
 internal sealed record Peer(string Name, ProgramReport? Program)
 {
     public bool HasAnswered { get; init; } = true;

@@ -7,7 +7,7 @@ namespace Actors.Persistence;
 /// <summary>What a live query waits for. A write publishes its topics, so that it wakes only the queries that it concerns.</summary>
 /// <remarks>
 /// A topic is a hash, because published changes are stored for a while and must not keep deleted names. A collision costs one read.
-/// A change without topics concerns all queries. Replicas of earlier versions publish only such changes.
+/// A change without topics concerns all queries.
 /// </remarks>
 internal static class Topics
 {

@@ -88,7 +88,7 @@ public sealed class RequestMemory
         ForgetExpired();
         var writer = new ByteWriter();
         writer.Byte(Format);
-        writer.Int64(_forgotten.Newest);      // version 0.2.0 refuses all ids up to this time, and ignores the ranges
+        writer.Int64(_forgotten.Newest);      // the stored format begins with this time
         writer.Int32(_byAge.Count);
         foreach (var id in _byAge)
         {

@@ -13,10 +13,10 @@ internal readonly record struct SlicePage(IReadOnlyList<StoredEvent> Events, lon
 /// <summary>The requests for <see cref="Subscriptions"/>.</summary>
 internal sealed partial class JournalClient
 {
-    /// <summary>Begins or renews a subscription. Returns false while the group is below the fifth level.</summary>
+    /// <summary>Begins or renews a subscription.</summary>
     /// <param name="committed">The place of the slice's offset, or <see cref="Subscriptions.UnknownPlace"/>.</param>
-    /// <param name="mayRest">See <see cref="Subscription.AtRest"/>. Below the sixth level, the group does not read it.</param>
-    public async Task<bool> SubscribeAsync(Subscriber subscriber, string tag, TimeSpan keepsFor, long committed, bool mayRest = false)
+    /// <param name="mayRest">See <see cref="Subscription.AtRest"/>.</param>
+    public async Task SubscribeAsync(Subscriber subscriber, string tag, TimeSpan keepsFor, long committed, bool mayRest = false)
     {
         UntracedWork.Begin();
         var command = Begin(JournalRequest.Subscribe);
@@ -26,18 +26,9 @@ internal sealed partial class JournalClient
         command.Int64(committed);
         if (mayRest)
             command.Bool(true);
-        try
+        while (new ByteReader(await SubmitAsync(command).ConfigureAwait(false)).Bool())
         {
-            while (new ByteReader(await SubmitAsync(command).ConfigureAwait(false)).Bool())
-            {
-                // One command removes a limited number of committed events.
-            }
-
-            return true;
-        }
-        catch (OperationFailedException e) when (Subscriptions.BelowLevel.Matches(e.Message))
-        {
-            return false;
+            // One command removes a limited number of committed events.
         }
     }
 
@@ -46,7 +37,7 @@ internal sealed partial class JournalClient
     {
         var query = Begin(JournalRequest.IsSubscriptionAtRest);
         subscriber.Write(query);
-        return await TryQueryAsync(query).ConfigureAwait(false) is { Span: [1] };
+        return await QueryAsync(query).ConfigureAwait(false) is { Span: [1] };
     }
 
     /// <summary>As <see cref="ReadAllAsync"/>, with the marks of erasures, and the deleted events that are kept for a subscriber.</summary>
@@ -60,8 +51,7 @@ internal sealed partial class JournalClient
             query.Int64(after);
             query.Int64(to);
             query.Bool(true);       // with the marks of erasures
-            if (await TryQueryAsync(query).ConfigureAwait(false) is { } answer)
-                return ReadSlicePage(answer);
+            return ReadSlicePage(await QueryAsync(query).ConfigureAwait(false));
         }
 
         var (events, last, seen) = await ReadAllAsync(tag, after, to, subscriber.Slice, withErasures: true).ConfigureAwait(false);
@@ -72,7 +62,7 @@ internal sealed partial class JournalClient
     public async Task<TimeSpan> ExpireKeptEventsAsync(TimeSpan limit)
     {
         UntracedWork.Begin();
-        var hasAny = await TryQueryAsync(Begin(JournalRequest.HasKeptEvents)).ConfigureAwait(false) is { Span: [1] };
+        var hasAny = await QueryAsync(Begin(JournalRequest.HasKeptEvents)).ConfigureAwait(false) is { Span: [1] };
         var milliseconds = hasAny ? 0 : long.MaxValue;
         while (milliseconds == 0)
             milliseconds = new ByteReader(await SubmitAsync(Begin(JournalRequest.ExpireKeptEvents)).ConfigureAwait(false)).Int64();
@@ -88,7 +78,7 @@ internal sealed partial class JournalClient
         return new SlicePage(events, last, seen, missesEvents);
     }
 
-    /// <returns>Null from a replica of an earlier version.</returns>
+    /// <returns>Null from a replica of the last release that does not know the query.</returns>
     public async Task<ReadOnlyMemory<byte>?> TryQueryAsync(ByteWriter query)
     {
         try

@@ -17,7 +17,7 @@ internal enum DeletionState : byte
     Gone = 2,
 }
 
-/// <summary>The queries of projections about several persistence ids. A replica of an earlier release is asked for each id.</summary>
+/// <summary>The queries of projections about several persistence ids. A replica of the last release is asked for each id.</summary>
 internal static class StreamQueries
 {
     /// <summary>So many of the longest ids fit into one query.</summary>

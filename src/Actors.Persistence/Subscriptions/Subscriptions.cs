@@ -16,9 +16,6 @@ internal sealed class Subscriptions
     /// <summary>How long a purge waits for the projections.</summary>
     public static readonly TimeSpan PurgeGrace = TimeSpan.FromMinutes(1);
 
-    /// <summary>The words of earlier versions for <see cref="JournalRequest.Subscribe"/>.</summary>
-    public static readonly StoredRefusal BelowLevel = new("12 is not a command of this version", TextPosition.End);
-
     private const int MaxRemovals = 1_000;
     private const int MaxCopiedBytes = 1 << 20;
 

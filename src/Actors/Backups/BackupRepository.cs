@@ -167,8 +167,6 @@ public sealed class BackupRepository
         foreach (var cluster in (await Target.ListAsync("", cancellation).ConfigureAwait(false)).Where(name => Manifest.IsHex(name, 32)))
         {
             points.AddRange((await IdsAsync(cluster, cancellation).ConfigureAwait(false)).Select(id => new StoredPoint(cluster, id)));
-
-            // The tool of 0.2.0 hides that folder in a target that it lends, and so restores full backups.
             if (!withIncrements || !(await Target.ListAsync(cluster, cancellation).ConfigureAwait(false)).Contains(ChainFolder.Parent))
                 continue;
             foreach (var chain in await ChainFolder.ListAsync(Target, cluster, cancellation).ConfigureAwait(false))

@@ -113,10 +113,10 @@ public sealed record ReplicaStatus(
 
     internal ReplicaCondition Conditions { get; init; }
 
-    /// <summary>Null from a store without a volume, and from an older version.</summary>
+    /// <summary>Null from a store without a volume.</summary>
     internal Storage.VolumeSpace? Space { get; init; }
 
-    /// <summary>What a sync of the node's disk takes at present. Null before the first one, and from an older version.</summary>
+    /// <summary>What a sync of the node's disk takes at present. Null before the first one.</summary>
     internal TimeSpan? SyncTime { get; init; }
 
     /// <summary>The <see cref="Members"/> that writes do not wait for. They vote, but may lack answered writes.</summary>
@@ -127,10 +127,10 @@ public sealed record ReplicaStatus(
     /// <summary>How much of another replica's <see cref="StateBytes"/> has arrived. Null without a state transfer.</summary>
     internal long? FetchedBytes { get; init; }
 
-    /// <summary>The revision after the replica's last start or state transfer. It makes no check up to there. 0 from older nodes.</summary>
+    /// <summary>The revision after the replica's last start or state transfer. It makes no check up to there.</summary>
     internal long RecoveredRevision { get; init; }
 
-    /// <summary>The group's <see cref="GroupLevel"/>. Null without a working replica, and from an older version.</summary>
+    /// <summary>The group's <see cref="GroupLevel"/>. Null without a working replica.</summary>
     internal int? Level { get; init; }
 
     /// <summary>The highest <see cref="GroupLevel"/> that the node's program knows.</summary>
@@ -142,7 +142,7 @@ public sealed record ReplicaStatus(
     /// <summary>The level of the state machine in the group. From a node outside the group, the highest level that it knows.</summary>
     internal int MachineLevel { get; init; } = GroupLevel.First;
 
-    /// <summary>Null from a replica that is out of service, and from a version that cannot purge.</summary>
+    /// <summary>Null from a replica that is out of service.</summary>
     internal PurgeStatus? Purge { get; init; }
 
     /// <summary>The messages and timers that wait. Null when there are none, and from a replica that does not lead.</summary>

@@ -65,7 +65,7 @@ internal readonly record struct RangeRead(RangeReadKind Kind, long Number, long 
         return new RangeRead((RangeReadKind)reader.Byte(), reader.Int64(), reader.Int64(), new StateCursor(reader.Block(), reader.Int32()))
         {
             MaxBytes = reader.Int32(),
-            Target = reader.Remaining > 0 ? ShardLevels.Read(ref reader) : ShardLevels.OfReleasedMover,
+            Target = ShardLevels.Read(ref reader),
         };
     }
 }

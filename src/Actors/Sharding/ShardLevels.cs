@@ -1,6 +1,5 @@
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Replication.Client;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Actors.Wire;
@@ -12,20 +11,12 @@ namespace Actors.Sharding;
 /// <param name="Machine">See <see cref="IStateReader.Level"/>.</param>
 internal readonly record struct ShardLevels(int Library, int Machine)
 {
-    /// <summary>Assumed for the target of a released mover, which compares nothing. So it moves no data of a later library.</summary>
-    public static readonly ShardLevels OfReleasedMover = new(GroupLevel.Backups, byte.MaxValue);
-
-    /// <summary>Assumed for a shard that cannot name its levels. The library stores the same data at all these levels.</summary>
-    private static readonly ShardLevels BeforeDescribe = new(GroupLevel.Modes, GroupLevel.First);
-
     public static ShardLevels Of(IStateReader state) => new(state.LibraryLevel, state.Level);
 
     /// <exception cref="OperationFailedException">The shard does not answer.</exception>
     public static async Task<ShardLevels> OfAsync(IReplicatedGroup shard)
     {
         var reply = await shard.TryQueryAsync(new RangeRead(RangeReadKind.Levels, 0, 0, StateCursor.Start).Encode()).ConfigureAwait(false);
-        if (reply.Outcome is Outcome.Failed && shard is GroupHandle released)
-            return await DescribeAsync(released).ConfigureAwait(false);
         var reader = new ByteReader(reply.Outcome is Outcome.Ok ? reply.Payload : throw NoAnswer(shard, reply));
         return Read(ref reader);
     }
@@ -43,16 +34,6 @@ internal readonly record struct ShardLevels(int Library, int Machine)
             ? ("library", Library, source.Library)
             : ("state machine", Machine, source.Machine);
         return $"{shard} is at level {own} of the {what}, and the data needs level {needed}: all its nodes must be up and upgraded";
-    }
-
-    // A released leader does not know the query.
-    private static async Task<ShardLevels> DescribeAsync(GroupHandle shard)
-    {
-        var reply = await shard.Operations.SubmitAsync(Operation.Describe(looksForKeys: false), null).ConfigureAwait(false);
-        if (reply.Outcome is Outcome.Failed)
-            return BeforeDescribe;
-        var facts = reply.Outcome is Outcome.Ok ? StateFacts.Of(reply) : throw NoAnswer(shard, reply);
-        return new ShardLevels(facts.Level, facts.MachineLevel);
     }
 
     private static OperationFailedException NoAnswer(IReplicatedGroup shard, GroupReply reply) =>

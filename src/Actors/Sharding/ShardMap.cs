@@ -395,7 +395,7 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
             writer.Int64(shard.Forgotten.Taken);
         }
 
-        // Numbered fields follow. Released versions do not read them.
+        // Numbered fields follow.
         foreach (var region in Closed)
             new FieldWriter(writer).Text(ClosedField, region);
         return writer.ToArray();

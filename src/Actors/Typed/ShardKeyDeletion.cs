@@ -56,7 +56,7 @@ public sealed record ShardKeyDeletion(long Messages, long Effects, long Channels
         var channels = CountOf(RowKind.Channel) + CountOf(RowKind.Received);
         var nextToken = context.ForgetTokens(cursor, null, limit);
         var isLastStep = nextToken is null && timers.Count < limit;
-        left.Int64(isLastStep ? channels : channels + 1);       // a client of 0.2.0 ignores the cursor, and must repeat its call
+        left.Int64(isLastStep ? channels : channels + 1);       // the reply is stored, so this number stays
         if (!isLastStep)
             left.Block(nextToken ?? [0]);       // no token is empty, so the next step sees all
         return left.ToArray();
@@ -66,7 +66,7 @@ public sealed record ShardKeyDeletion(long Messages, long Effects, long Channels
 
     private static OperationFailedException FailureOf(IReplicatedGroup shardKey, GroupReply reply, bool isFirstStep)
     {
-        var why = MachineCall.UnknownCommand.Matches(reply.Error) ? $"all nodes must have been up with {VersionNames.Own}" : reply.Error;
+        var why = reply.Error;
         if (!isFirstStep)
             return new(Outcome.Unknown, $"keyspace '{shardKey.Id}': the shard key is deleted in part, so repeat the call: {why}");
         var verdict = reply.NotApplied ? "was not deleted" : "may have been deleted";

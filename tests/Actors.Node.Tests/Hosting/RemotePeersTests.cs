@@ -44,7 +44,7 @@ public class RemotePeersTests : RealTimeTest
     }
 
     [Fact]
-    public void A_released_client_node_and_an_actor_of_this_process_take_larger_messages_than_the_others()
+    public void An_actor_of_this_process_takes_larger_messages_than_the_others()
     {
         var actor = _here.AddressOf(TestActor);
         var digits = new string('0', 31);
@@ -52,7 +52,6 @@ public class RemotePeersTests : RealTimeTest
         Assert.Equal(int.MaxValue, ((IPeers)_here).MaxMessageBytes(actor));
         Assert.Equal(128_000, ((IPeers)_there).MaxMessageBytes(actor));
         Assert.Equal(128_000, ((IPeers)_here).MaxMessageBytes($"client:p{digits}/user/client#1"));
-        Assert.Equal(16 << 20, ((IPeers)_here).MaxMessageBytes($"client:a{digits}/user/client#1"));
     }
 
     [Fact]

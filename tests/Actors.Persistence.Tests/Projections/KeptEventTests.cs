@@ -1,3 +1,5 @@
+using Actors.Replication.Operations;
+
 namespace Actors.Persistence.Tests;
 
 public sealed class CopiedEventTests() : KeptEventTests(JournalMachine.FifthLevel, removalCommands: 50);
@@ -154,7 +156,8 @@ public abstract class KeptEventTests
         var group = new AppliedGroup(new JournalMachine());
         group.RaiseLevel(JournalMachine.ThirdLevel);
 
-        Assert.False(await new JournalClient(group, TimeProvider.System, Hour).SubscribeAsync(Totals, "", Hour, Unknown));
+        await Assert.ThrowsAsync<OperationFailedException>(
+            () => new JournalClient(group, TimeProvider.System, Hour).SubscribeAsync(Totals, "", Hour, Unknown));
 
         Assert.Empty(group.State);
         Assert.Equal("12 is not a command of this version", (await group.TrySubmitAsync(group.Commands[0])).Error);

@@ -1,6 +1,5 @@
 using Actors.Hosting.Journals;
 using Actors.Replication.Operations;
-using Actors.Wire;
 
 namespace Actors.Persistence.Tests;
 
@@ -93,8 +92,7 @@ public sealed class KeptRangeTests
 
         var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => old.Client.DropKeptEventsAsync("totals"));
 
-        Assert.EndsWith($"run {VersionNames.Own} on all its nodes", refusal.Message, StringComparison.Ordinal);
-        Assert.Equal("14 is not a command of this version", (await old.Group.TrySubmitAsync(new byte[] { 14 })).Error);
+        Assert.EndsWith("14 is not a command of this version", refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory, Gate]

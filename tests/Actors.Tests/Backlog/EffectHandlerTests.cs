@@ -265,7 +265,6 @@ public sealed class EffectHandlerTests : EffectStory
         Do("near", "emit group");
         Cluster.Wait(5);
         Assert.Empty(Calls);
-        Assert.Empty(Items("diaries", BacklogList.Effects));
 
         level = GroupLevel.Newest;
         RestartAll();

@@ -5,7 +5,6 @@ using Actors.Replication.Operations;
 using Actors.Storage;
 using Actors.Tests.ClusteringTests;
 using Actors.Typed;
-using Actors.Wire;
 
 namespace Actors.Tests.BacklogTests;
 
@@ -116,16 +115,6 @@ public sealed class ShardKeyDeletionTests : EffectStory
         Cluster.Wait(1);
 
         Assert.Empty(RowsWith(Erika));
-    }
-
-    [Fact]
-    public void Before_the_upgrade_of_all_nodes_a_deletion_is_refused()
-    {
-        Begin(AtLevel(GroupLevel.Backups, Diaries()));
-
-        Assert.EndsWith(
-            $"the shard key was not deleted: all nodes must have been up with {VersionNames.Own}",
-            Assert.Throws<OperationFailedException>(Delete).Message);
     }
 
     private bool IsStored(string text) => Cluster.Members.SelectMany(member => member.Machine.Disk.Scan(Table.State, [], null))

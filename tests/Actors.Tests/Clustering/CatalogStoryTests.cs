@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
@@ -279,28 +280,27 @@ public sealed class CatalogStoryTests : IDisposable
     {
         var listed = new SimSettings { Listed = Three };
         var cluster = Begin(listed.WithMembers(ReleasedCatalog.Group.Value, Three) with { IsReleased = true });
-        Upgrade("n1");
-        Upgrade("n2");
-        cluster["n3"].Node.AddGroup(new Reader().GroupOf(Wanted("members")));       // as the released program does
-        Assert.Equal("", Create("members"));
+        var entry = JsonSerializer.SerializeToUtf8Bytes(Wanted("members").Settings);
+        cluster.Await(new KeyValueClient(cluster["n1"].Node.Replication.Find(ReleasedCatalog.Group)).PutAsync("carts", entry));
+        foreach (var node in cluster.Members)
+            node.Node.AddGroup(new Reader().GroupOf(Wanted("members")));       // as the released program does
         Put(Keys("n3"), "kept");
-        Assert.Equal(Outcome.Unavailable, Failure(Delete("members")).Outcome);
 
-        Upgrade("n3");
+        foreach (var node in cluster.Members)
+            node.Stop();
+        foreach (var node in cluster.Members)
+        {
+            node.Settings = listed;
+            node.Start();
+        }
 
+        cluster.Wait(20);
         Assert.NotNull(cluster.Root.DefinitionOf("carts", isKeyspace: false));
         Assert.Equal("kept", Get(Keys("n3")));
         cluster.Await(Delete("members"));
         RestartAll();
         Assert.All(cluster.Members, node => Assert.Empty(node.Node.Replication.Groups));
         Assert.DoesNotContain(cluster.Members, HasRows);
-
-        void Upgrade(string node)
-        {
-            cluster[node].Settings = listed;
-            cluster[node].Start();
-            cluster.Wait(20);
-        }
     }
 
     [Theory, Gate, Seeds(3)]

@@ -6,7 +6,6 @@ using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.TestKit;
 using Actors.Tests.BackupTests;
-using Actors.Wire;
 
 namespace Actors.Tests.ClusteringTests;
 
@@ -173,14 +172,13 @@ public sealed class ReplaceStateStoryTests : BackupStory
     }
 
     [Fact]
-    public void A_replacement_needs_two_replicas_in_service_and_the_level()
+    public void A_replacement_needs_two_replicas_in_service()
     {
         _group = "stock";
-        Begin(AtLevel(GroupLevel.Backups, Release("")));
+        Begin(Release(""));
 
         ShouldFail(Replace("n2", "n2"), "n2 cannot take its own state: .*");
         ShouldFail(Replace("n2", "n9"), "n9 has no replica of group 'stock' in service: .*");
-        ShouldFail(Replace("n2", "n1"), $"group 'stock' needs all its nodes up with {VersionNames.Own}");
     }
 
     [Fact]

@@ -124,12 +124,10 @@ public sealed class ChangeStoryTests
     }
 
     [Fact]
-    public void A_change_is_refused_without_a_directory_beside_an_old_program_and_in_memory()
+    public void A_change_is_refused_without_a_directory_and_in_memory()
     {
         using (var story = new Story(3).Begin())
             Assert.Contains("set actors.directory.members", story.Change(ToChain), StringComparison.Ordinal);
-        using (var story = Begin(levelKnown: node => node.Id.Value == "n3" ? GroupLevel.Modes - 1 : GroupLevel.Newest))
-            Assert.Contains("it is at level 2, and needs level 3", story.Change(ToChain), StringComparison.Ordinal);
         using (var story = Begin(s => s with { Durability = Durability.Memory, Commit = CommitRule.One, Reads = ReadGuard.Stale }))
             Assert.Contains("has durability = memory", story.Change(ToChain), StringComparison.Ordinal);
     }
@@ -202,9 +200,9 @@ public sealed class ChangeStoryTests
         RequireWhole(story, Protocol.PrimaryBackup);
     }
 
-    private static Story Begin(Func<GroupSettings, GroupSettings>? settings = null, Func<SimNodeContext, int>? levelKnown = null, int directoryNodes = 1)
+    private static Story Begin(Func<GroupSettings, GroupSettings>? settings = null, int directoryNodes = 1)
     {
-        var story = new Story(3, settings, directoryNodes: directoryNodes, levelKnown: levelKnown, wiring: new SimGroupOptions { ChangesMode = true }).Begin();
+        var story = new Story(3, settings, directoryNodes: directoryNodes, wiring: new SimGroupOptions { ChangesMode = true }).Begin();
         story.Simulation.RunFor(TimeSpan.FromSeconds(1));       // the levels rise
         return story;
     }

@@ -174,22 +174,6 @@ public sealed class LeavingStoryTests
         Assert.InRange(Stop(story, [node]), TimeSpan.Zero, Ms(500));
     }
 
-    [Fact]
-    public void A_released_primary_reads_the_request_as_a_hand_over_to_itself_which_changes_nothing()
-    {
-        using var story = Begin(4, "all");
-        var (primary, epoch, requests) = (story.Primary, story.Epoch, new List<ReplicationMessage>());
-        story.Messages = requests.Add;
-        Stop(story, [story.Backup]);
-        var request = requests.OfType<HandOverRequest>().First();
-        var released = ReplicationCodec.Encode(request with { Leaving = default });
-
-        Assert.Equal(released, ReplicationCodec.Encode(request)[..released.Length]);
-        Assert.Equal("", story.Transfer(primary, request.Target));
-        story.Simulation.RunFor(Seconds(1));
-        Assert.Equal((primary, epoch), (request.Target, story.Epoch));
-    }
-
     [Theory, Gate]
     [MemberData(nameof(Places))]
     public void The_removal_of_a_live_member_fails_no_request_on_any_node(string kind, int place)

@@ -48,7 +48,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
 
     [Theory, Gate]
     [InlineData(GroupLevel.Newest)]
-    [InlineData(GroupLevel.First)]      // one node still runs version 0.1.0, or is not there yet
+    [InlineData(GroupLevel.Base)]      // one node still runs the last release
     public async Task Two_restores_of_one_backup_use_neither_revisions_of_the_original_cluster_nor_those_of_each_other(int levelOfLast)
     {
         var first = new LocalCluster(Sys, 1);

@@ -57,18 +57,6 @@ public sealed class StatusCodecTests
     }
 
     [Theory]
-    [InlineData("", "", "None")]
-    [InlineData("damaged; the disk takes no writes", "", "DiskStuck")]
-    [InlineData("", "the group holds only a part of a backup (3 chunks of it): run the restore again, it goes on from there", "Restoring")]
-    [InlineData("", "the cluster serves nothing until the backup of actors.restore-from is restored", "AwaitsRestore")]
-    [InlineData("", "the shard may have lost a decision about its range, and serves nothing until the map", "RangeInDoubt")]
-    [InlineData("", "a change of the protocol waits for the directory's decision", "ChangeWaits")]
-    [InlineData("the disk takes no writes", "2 committed entries that only this replica had are put aside", "DiskStuck, EntriesAside")]
-    [InlineData("", "writes wait for n2, because min-in-view is 2: start it", "WritesWait")]
-    public void The_conditions_of_an_older_node_follow_from_its_texts(string fault, string condition, string flags) =>
-        Assert.Equal(flags, OfOlderNode(fault, condition, laterBytes: 0).Conditions.ToString());
-
-    [Theory]
     [InlineData(0, 1)]
     [InlineData(21, 3)]     // nodes, size, rate, no mode
     [InlineData(22, 4)]     // and no purge, as from a replica that is out of service

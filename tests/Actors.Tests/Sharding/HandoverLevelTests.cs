@@ -1,6 +1,4 @@
-using Actors.Replication;
 using Actors.Replication.KeyValue;
-using Actors.Replication.StateTransfer;
 using Actors.Sharding;
 
 namespace Actors.Tests.ShardingTests;
@@ -42,19 +40,5 @@ public sealed class HandoverLevelTests
                 return 0;
             }
         }
-    }
-
-    [Fact]
-    public async Task A_released_mover_gets_no_data_of_a_later_level()
-    {
-        var orders = new MovingKeyspace();
-        var source = orders.Groups[new("orders.s1")];
-        await source.TrySubmitAsync(new RangeStep(RangeStepKind.Give) { Number = 1, Range = orders.Keyspace.Map!.RangeOf(0) }.Encode());
-        var withoutLevels = new RangeRead(RangeReadKind.All, 1, 1, StateCursor.Start).Encode()[..^2];
-        Assert.Equal(Outcome.Ok, (await source.TryQueryAsync(withoutLevels)).Outcome);
-
-        source.RaiseLevel(machineLevel: 1);
-
-        Assert.Contains("lower level", (await source.TryQueryAsync(withoutLevels)).Error, StringComparison.Ordinal);
     }
 }

@@ -241,18 +241,10 @@ public sealed class RegionStoryTests : IDisposable
     }
 
     [Fact, Gate]
-    public void No_region_is_closed_before_the_upgrade_has_ended()
+    public void An_unknown_region_cannot_be_closed()
     {
         Begin(WithHomes, "eu", "eu", "eu");
-        var older = _cluster.Settings with
-        {
-            Zone = "us",
-            Parts = parts => parts with { Environment = shipped => shipped with { LevelKnown = GroupLevel.Regions - 1 } },
-        };
-        _cluster.Add("n4", older);
-        _cluster.Wait(5);
 
-        Assert.EndsWith("finish the upgrade first", Refusal(Admin.CloseRegionAsync("us")));
         Assert.Throws<KeyNotFoundException>(() => _cluster.Await(Admin.CloseRegionAsync("su")));
     }
 

@@ -59,14 +59,15 @@ public sealed class LargeDataStoryTests : BackupStory
     {
         Begin(AtLevel(GroupLevel.RowLimits - 1, Archives()));
         var digest = Do("ann", "add", 110_000);
-        foreach (var member in Cluster.Members.ToList())
-        {
+        foreach (var member in Cluster.Members)
             member.Stop();
+        foreach (var member in Cluster.Members)
+        {
             member.Settings = Archives();
             member.Start();
-            Cluster.Wait(15);
         }
 
+        Cluster.Wait(15);
         ShouldFail(BackUp(), $".*cannot be saved: {InAnnsSet}; shorten or remove it");
         ShouldFail(Submit("ann", "add", 110_001), $".*{InAnnsSet}.*");
         Assert.Equal(digest, Do("ann", "add", 110_000));

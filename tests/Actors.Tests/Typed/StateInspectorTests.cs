@@ -114,12 +114,9 @@ public sealed class StateInspectorTests
         });
 
     [Fact]
-    public async Task An_older_node_and_a_machine_that_is_not_typed_each_give_one_line()
+    public async Task A_refusal_and_a_machine_that_is_not_typed_each_give_one_line()
     {
-        var query = new InspectionQuery(InspectedList.Collections, [], 1).Encode();
-        var inLog = await new AppliedGroup(new Customer()).TrySubmitAsync(query);      // refused as the released programs refuse the query
-
-        Assert.EndsWith("cannot be shown: the node that answered has an older program: upgrade all nodes", await RefusalAsync(inLog.Error));
+        Assert.EndsWith("cannot be shown: not now", await RefusalAsync("not now"));
         Assert.Equal("the state of 'shard' cannot be shown: its state machine is not typed", await RefusalAsync(null));
 
         static async Task<string> RefusalAsync(string? error) => (await Assert.ThrowsAsync<OperationFailedException>(

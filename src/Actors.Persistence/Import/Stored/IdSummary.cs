@@ -47,7 +47,7 @@ internal readonly record struct IdSummary(long Highest, long Deleted, long Event
         return (long)XxHash64.HashToUInt64(bytes);
     }
 
-    /// <summary>Answers <see cref="JournalRequest.ReadSummariesWithSums"/>, or the query of release 0.3.0 without them.</summary>
+    /// <summary>Answers <see cref="JournalRequest.ReadSummariesWithSums"/>, or the one without them of the last release.</summary>
     public static void Answer(ref ByteReader ids, IStateReader state, ByteWriter answer, bool withEventSums)
     {
         while (ids.Remaining > 0)
@@ -62,6 +62,6 @@ internal readonly record struct IdSummary(long Highest, long Deleted, long Event
         }
     }
 
-    public static IdSummary Read(ref ByteReader reader, bool withEventSum) =>
-        new(reader.Int64(), reader.Int64(), reader.Int64()) { SnapshotSum = reader.Int64(), EventSum = withEventSum ? reader.Int64() : 0 };
+    public static IdSummary Read(ref ByteReader reader) =>
+        new(reader.Int64(), reader.Int64(), reader.Int64()) { SnapshotSum = reader.Int64(), EventSum = reader.Int64() };
 }

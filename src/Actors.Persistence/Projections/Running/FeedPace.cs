@@ -36,9 +36,7 @@ internal sealed class FeedPace(ProjectionParts parts, JournalClient journal)
     public async Task PauseAsync(CancellationToken stop)
     {
         await parts.PauseAsync(ShortPause, stop).ConfigureAwait(false);
-
-        // Below that level, no caller can give a sign.
-        if (IsBusy() && !IsAwaited() && await journal.Entities.HasLevelAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
+        if (IsBusy() && !IsAwaited())
             await _sign.WaitAsync(LongPause - ShortPause, parts.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

@@ -129,7 +129,7 @@ internal static class ProjectionWait
         }
         catch (Exception e) when (e is OperationFailedException or DbException)
         {
-            // The target is away, or of an earlier version. What the slice has reported is older, but true.
+            // The target is away. What the slice has reported is older, but true.
             offset = record.Slices[slice.Index].Report?.Offset ?? "";
         }
 

@@ -21,7 +21,7 @@ internal sealed class SliceCatchUp(ProjectionParts parts, Turn turn)
             return fence;
         if (!_isUnderWay)
         {
-            // A leader of an earlier release holds no query back.
+            // A leader of the last release holds no query back.
             if (await _model.HasCaughtUpAsync(parts.Name, turn.Slice).ConfigureAwait(false) is not { } hasCaughtUp)
                 return fence;
             _isUnderWay = !hasCaughtUp;

@@ -1,17 +1,11 @@
 using Actors.Hosting.Projections;
 using Actors.Replication;
-using Actors.Timing;
 
 namespace Actors.Persistence.Projections;
 
 /// <summary>Tells each group of the journal that a slice runs, and how far it has come. The groups keep deleted events for it.</summary>
 internal sealed class SliceSubscription(ProjectionParts parts, Turn turn, Jobs jobs)
 {
-    /// <summary>The groups of a new cluster reach their levels at nearly the same time.</summary>
-    private const int LevelTries = 20;
-
-    private static readonly TimeSpan LevelPause = TimeSpan.FromMilliseconds(100);
-
     private volatile long[]? _committed;
     private (long Place, long At)?[] _told = [];       // by group; null until it has accepted the subscription
     private bool _hasBegun;
@@ -27,30 +21,27 @@ internal sealed class SliceSubscription(ProjectionParts parts, Turn turn, Jobs j
         if (_hasBegun || turn.Generation == 0)
             return;
         _told = new (long, long)?[journal.Count];
-        for (var tries = 1; !await RenewAsync(journal).ConfigureAwait(false) && tries < LevelTries; tries++)
-            await parts.Time.PauseAsync(LevelPause, jobs.Stopping).ConfigureAwait(false);
+        await RenewAsync(journal).ConfigureAwait(false);
         _hasBegun = true;
         jobs.Repeat($"renew the subscription of {parts.Name}", ProjectionControl.BeatInterval, _ => RenewAsync(journal));
     }
 
-    private async Task<bool> RenewAsync(JournalGroups journal)
+    private Task RenewAsync(JournalGroups journal)
     {
-        var accepted = await Task.WhenAll(Enumerable.Range(0, journal.Count).Select(RenewInAsync)).ConfigureAwait(false);
-        return !accepted.Contains(false);
+        return Task.WhenAll(Enumerable.Range(0, journal.Count).Select(RenewInAsync));
 
-        async Task<bool> RenewInAsync(int group)
+        async Task RenewInAsync(int group)
         {
             var place = _committed?[group] ?? Subscriptions.UnknownPlace;
             var isTold = _told[group]?.Place == place;
             if (isTold && parts.Time.GetElapsedTime(_told[group]!.Value.At) < Subscription.RenewalInterval)
-                return true;
+                return;
             var client = await journal.ReaderAsync(group).ConfigureAwait(false);
             var isAtRest = isTold && await client.IsAtRestAsync(Subscriber).ConfigureAwait(false);
             var (tag, keepsFor) = (parts.Source.TagName, parts.KeepsDeletedEventsFor);
-            if (!isAtRest && !await client.SubscribeAsync(Subscriber, tag, keepsFor, place, mayRest: true).ConfigureAwait(false))
-                return false;
+            if (!isAtRest)
+                await client.SubscribeAsync(Subscriber, tag, keepsFor, place, mayRest: true).ConfigureAwait(false);
             _told[group] = (place, parts.Time.GetTimestamp());
-            return true;
         }
     }
 }

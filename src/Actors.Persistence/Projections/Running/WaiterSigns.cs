@@ -20,8 +20,7 @@ internal sealed class WaiterSigns(JournalClient journal)
 
         try
         {
-            if (await journal.Entities.HasLevelAsync(JournalMachine.NinthLevel).ConfigureAwait(false))
-                await journal.SubmitAsync(JournalClient.Begin(JournalRequest.NoteWaiter)).ConfigureAwait(false);
+            await journal.SubmitAsync(JournalClient.Begin(JournalRequest.NoteWaiter)).ConfigureAwait(false);
         }
         catch (OperationFailedException)
         {

@@ -16,11 +16,6 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
     /// <summary>The parts grow from one event to so many, because an offset may be longer than a command.</summary>
     private const int MaxPartEvents = 8;
 
-    /// <summary>A group at a lower feature level gets so many whole batches before the next try with parts.</summary>
-    private const int WholeBatchesPerTry = 100;
-
-    private int _wholeBatchesLeft;
-
     /// <exception cref="ConfigurationException">The projection is no state machine for such commands.</exception>
     public static MachineTarget Of<TCommand>(IProjection projection, IReplicatedGroup group, Func<EventEnvelope, TCommand?> commandOf)
         where TCommand : class
@@ -42,7 +37,7 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
         var parts = Encode(events);
         try
         {
-            var committed = await CommitAsync(fence, parts, events[0].IsReplay).ConfigureAwait(false);
+            var committed = await offsets.CommitAsync(fence, parts, events[0].IsReplay).ConfigureAwait(false);
             return parts.Take(committed).Sum(part => part.Events);
         }
         catch (OperationFailedException e) when (e.Outcome.IsPermanentFailure())
@@ -55,23 +50,6 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
     {
         await offsets.RewindAsync(fence).ConfigureAwait(false);
         await offsets.ClearCollectionsAsync(fence, stop).ConfigureAwait(false);
-    }
-
-    private async Task<int> CommitAsync(SliceFence fence, List<CommandPart> parts, bool isReplay)
-    {
-        if (_wholeBatchesLeft <= 0)
-        {
-            if (await offsets.TryCommitAsync(fence, parts, isReplay).ConfigureAwait(false) is { } committed)
-                return committed;
-            _wholeBatchesLeft = WholeBatchesPerTry;
-        }
-
-        _wholeBatchesLeft--;
-        var commands = new ByteWriter();
-        parts.ForEach(part => commands.Raw(part.Commands.Span));
-        var step = isReplay ? ProjectStep.Replay : ProjectStep.Commit;
-        await offsets.CommitAsync(fence, parts[^1].Offset, commands.Written, step).ConfigureAwait(false);
-        return parts.Count;
     }
 
     /// <summary>The commands of as many events as fit into an entry. Either all of them are replayed, or none is.</summary>

@@ -27,7 +27,7 @@ internal sealed class OffsetsInGroup(IReplicatedGroup group)
         return Encoding.UTF8.GetString(PayloadOf(await group.TryQueryAsync(query.Memory).ConfigureAwait(false)).Span);
     }
 
-    /// <summary>Reads the <see cref="CatchUpMark"/> of a slice. Null from a replica of an earlier release.</summary>
+    /// <summary>Reads the <see cref="CatchUpMark"/> of a slice. Null from a replica of the last release.</summary>
     public async Task<bool?> HasCaughtUpAsync(string projection, int slice)
     {
         var query = ProjectedState.Begin(ProjectStep.HasCaughtUp, new SliceFence(projection, slice, 0));
@@ -43,8 +43,8 @@ internal sealed class OffsetsInGroup(IReplicatedGroup group)
         return SubmitAsync(request);
     }
 
-    /// <summary>Returns how many parts the group has taken; null when it is below <see cref="GroupLevel.DivisibleBatches"/>.</summary>
-    public async Task<int?> TryCommitAsync(SliceFence fence, List<CommandPart> parts, bool isReplay)
+    /// <summary>Returns how many parts the group has taken.</summary>
+    public async Task<int> CommitAsync(SliceFence fence, List<CommandPart> parts, bool isReplay)
     {
         var request = ProjectedState.Begin(ProjectStep.CommitParts, fence);
         request.Bool(isReplay);
@@ -55,8 +55,7 @@ internal sealed class OffsetsInGroup(IReplicatedGroup group)
         }
 
         var reply = await group.TrySubmitAsync(request.Memory).ConfigureAwait(false);
-        var isBelowLevel = reply.Outcome is Outcome.Failed && ProjectedState.UnknownStep.Matches(reply.Error);
-        return isBelowLevel ? null : new ByteReader(PayloadOf(reply)).Int32();
+        return new ByteReader(PayloadOf(reply)).Int32();
     }
 
     public Task RewindAsync(SliceFence fence) => SubmitAsync(ProjectedState.Begin(ProjectStep.Rewind, fence));

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Actors.Backups;
 
-/// <summary>The files of the increments that build on one full backup. Older programs never look there.</summary>
+/// <summary>The files of the increments that build on one full backup.</summary>
 /// <param name="Base">The id of that backup.</param>
 internal sealed record ChainFolder(string Cluster, string Base)
 {
@@ -22,7 +22,7 @@ internal sealed record ChainFolder(string Cluster, string Base)
 
     public static bool IsDamageMark(string path) => path.Split('/') is [_, Parent, _, MarkName];
 
-    /// <summary>Oldest first. The tool of 0.2.0 refuses this request to a target that it lends.</summary>
+    /// <summary>Oldest first.</summary>
     public static async Task<List<ChainFolder>> ListAsync(IBackupTarget target, string cluster, CancellationToken cancellation) =>
     [
         .. (await target.ListAsync($"{cluster}/{Parent}", cancellation).ConfigureAwait(false))

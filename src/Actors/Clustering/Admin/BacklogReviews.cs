@@ -3,7 +3,6 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
-using Actors.Wire;
 
 namespace Actors.Clustering;
 
@@ -19,7 +18,7 @@ internal sealed class BacklogReviews(ILocalGroups node, LocalRoot? local, string
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
         var items = new List<BacklogItem>();
-        await foreach (var (group, part) in PartsAsync(needsNewest: false, cancellation).ConfigureAwait(false))
+        await foreach (var (group, part) in PartsAsync(cancellation).ConfigureAwait(false))
         {
             var enough = (long)items.Count + limit;
             var review = new BacklogReview(part, Step: null, Id: "", From: []) { Target = EntityTarget };
@@ -50,7 +49,7 @@ internal sealed class BacklogReviews(ILocalGroups node, LocalRoot? local, string
         if (id is { Length: not 16 })
             throw GroupOperator.Refused("the id of an item has 16 characters: copy it from the list");
         var (changed, refusal) = (0L, "");
-        await foreach (var (group, part) in PartsAsync(needsNewest: target is not null, cancellation).ConfigureAwait(false))
+        await foreach (var (group, part) in PartsAsync(cancellation).ConfigureAwait(false))
         {
             var review = new BacklogReview(part, step, id ?? "", []) { Target = target ?? EntityTarget };
             await foreach (var page in PagesAsync(group, review, cancellation).ConfigureAwait(false))
@@ -71,17 +70,13 @@ internal sealed class BacklogReviews(ILocalGroups node, LocalRoot? local, string
     }
 
     private async IAsyncEnumerable<(GroupOperations Group, BacklogList List)> PartsAsync(
-        bool needsNewest, [EnumeratorCancellation] CancellationToken cancellation)
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
         if (!Enum.IsDefined(list))
             throw GroupOperator.Refused($"{list} is no list of the backlog: choose {string.Join(", ", Enum.GetNames<BacklogList>())}");
         foreach (var group in await GroupsAsync(cancellation).ConfigureAwait(false))
         {
-            var facts = await group.DescribeAsync(looksForKeys: false, cancellation).ConfigureAwait(false);     // waits for the level
-            var isNewest = facts.Level >= GroupLevel.EffectHandlers;
-            if (needsNewest && !isNewest)
-                throw GroupOperator.Refused($"messages go by their target when all nodes of '{name}' have been up with {VersionNames.Own}");
-            foreach (var part in InnerLists.PartsOf(list).Where(part => isNewest || part < BacklogList.Effects))
+            foreach (var part in InnerLists.PartsOf(list))
                 yield return (group, part);
         }
     }

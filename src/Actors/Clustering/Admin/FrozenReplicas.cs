@@ -4,7 +4,6 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Actors.Timing;
-using Actors.Wire;
 
 namespace Actors.Clustering;
 
@@ -35,9 +34,6 @@ internal sealed class FrozenReplicas(
         var reply = await AskAsync(node, request.Memory).WaitAsync(stop).ConfigureAwait(false);
         if (reply.Outcome is not Outcome.Ok)
             throw new OperationFailedException(Outcome.Unavailable, $"{node} does not give its state ({reply.Error})");
-        if (reply.Payload.IsEmpty)
-            throw GroupOperator.Refused(
-                $"{node} needs {VersionNames.Own} to give its state without a quorum: upgrade it, or copy its folder");
         _keptAt = self.Time.GetTimestamp();
         return (Encoding.UTF8.GetString(reply.Payload.Span), reply.Index);
     }

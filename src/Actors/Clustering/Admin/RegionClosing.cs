@@ -2,7 +2,6 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Sharding;
-using Actors.Wire;
 using static Actors.Replication.Operations.GroupOperator;
 
 namespace Actors.Clustering;
@@ -29,7 +28,6 @@ internal sealed class RegionClosing(ILocalGroups self, string region, Cancellati
             throw Refused($"keyspace '{resident.Name}' has home = {region}: first delete it, or give it another home");
         if (_keyspaces.Count == 0)
             throw Refused($"no keyspace has home = key, so there is nothing to close: decommission the nodes of region {region}");
-        await RequireLevelAsync().ConfigureAwait(false);
 
         // The hand-over of the last shard decides. This look only spares a region in use from the attempt.
         foreach (var keyspace in _keyspaces)
@@ -75,16 +73,6 @@ internal sealed class RegionClosing(ILocalGroups self, string region, Cancellati
         {
             return null;
         }
-    }
-
-    // An older node would forget that the region is closed, or copy a late key into another region.
-    private async Task RequireLevelAsync()
-    {
-        var replicas = await self.ClientOf(ShardMaps.Group).StatusAsync(ILocalGroups.StatusTimeout, asksAll: true).ConfigureAwait(false);
-        var leader = ReplicaStatus.LeaderIn(replicas)
-            ?? throw new OperationFailedException(Outcome.Unavailable, $"group '{ShardMaps.Group}' has no leader now");
-        if (leader.Level is not >= GroupLevel.Regions || replicas.Any(replica => replica.HighestLevel < GroupLevel.Regions))
-            throw Refused($"a region can be closed when all nodes have been up with {VersionNames.Own}: finish the upgrade first");
     }
 
     private async Task ChangeAsync(Keyspace keyspace, Func<ShardMap, ShardMap> change)

@@ -5,7 +5,6 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Actors.Timing;
-using Actors.Wire;
 using static Actors.Replication.Operations.GroupOperator;
 
 namespace Actors.Clustering;
@@ -30,7 +29,7 @@ internal sealed class StateRepair(ILocalGroups self, IClusterAdmin admin, GroupI
         var nodes = isAlone ? [target] : await RequireReplicasAsync(target).ConfigureAwait(false);
         if (clients is null || self.SettingsOf(group) is not { } settings)
             throw Refused("this node has no copy of the cluster's metadata: ask a node with a data folder");
-        var facts = isAlone ? null : await RequireLevelAsync().ConfigureAwait(false);
+        var facts = isAlone ? null : await RequireNoRestoreAsync().ConfigureAwait(false);
         var id = XxHash128.HashToUInt128(Encoding.UTF8.GetBytes(settings.Id.Value), facts?.Revision ?? self.Time.GetUtcNow().UtcTicks);
         var frozen = new FrozenReplicas(self, clients, settings.Id, id, nodes, stop);
         StateCursor? next = FrozenReplicas.Start;
@@ -62,7 +61,7 @@ internal sealed class StateRepair(ILocalGroups self, IClusterAdmin admin, GroupI
         if (source == target)
             throw Misuse($"{target} cannot take its own state: name two different nodes");
         await RequireReplicasAsync(target, source).ConfigureAwait(false);
-        await RequireLevelAsync().ConfigureAwait(false);
+        await RequireNoRestoreAsync().ConfigureAwait(false);
         await RequireRoomAsync(source).ConfigureAwait(false);
         var index = await AppendAsync(Operation.ReplaceState(new ReplacementOrder(target, source))).ConfigureAwait(false);
         await AwaitTargetAsync(index).ConfigureAwait(false);
@@ -105,14 +104,10 @@ internal sealed class StateRepair(ILocalGroups self, IClusterAdmin admin, GroupI
         }
     }
 
-    private async Task<StateFacts> RequireLevelAsync()
+    private async Task<StateFacts> RequireNoRestoreAsync()
     {
         var facts = await Operations.DescribeAsync(looksForKeys: false, stop).ConfigureAwait(false);
-        if (facts.Restoring is { } restore)
-            throw Refused(restore.Line);
-        return facts.Level >= GroupLevel.RunningHashes
-            ? facts
-            : throw Refused($"group '{group}' needs all its nodes up with {VersionNames.Own}");
+        return facts.Restoring is { } restore ? throw Refused(restore.Line) : facts;
     }
 
     // The size is an estimate. So the target also watches its disk during the copy.

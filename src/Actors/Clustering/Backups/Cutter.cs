@@ -127,7 +127,7 @@ internal sealed class Cutter(ILocalGroups self, ClusterMetadata metadata, Backup
         }
     }
 
-    // All its nodes answer, but none of them for this group. Nodes of b994a23 do not report what their program lacks.
+    // All its nodes answer, but none of them for this group.
     private async Task<bool> IsUnusedAsync(PlaceRecord record)
     {
         if (self.SettingsOf(record.Group) is not null || metadata.Local.Copy.Created.Values.Any(created => created.Has(record.Group)))

@@ -30,7 +30,7 @@ internal sealed class Catalog
         (_self, _local, _reader, _log) = (self, metadata.Local, reader, log);
         _absences = absences;
         Released = new ReleasedCatalog(self, metadata, StartReleased, log);
-        Creations = new Creations(self, metadata, greeter.Keeper, reader, Released);
+        Creations = new Creations(self, metadata, greeter.Keeper, reader);
         Deletions = new Deletions(self, metadata, retired, this);
         greeter.Followed += _ => Follow();
         greeter.Reception.Create = Creations.CreateAsync;

@@ -6,8 +6,7 @@ using Actors.Replication.Operations;
 namespace Actors.Clustering;
 
 /// <summary>Writes the definitions of new groups and keyspaces.</summary>
-internal sealed class Creations(
-    ILocalGroups self, ClusterMetadata metadata, RootKeeper keeper, IDefinitionReader reader, ReleasedCatalog released)
+internal sealed class Creations(ILocalGroups self, ClusterMetadata metadata, RootKeeper keeper, IDefinitionReader reader)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(5);
@@ -20,22 +19,11 @@ internal sealed class Creations(
     public async Task<string> CreateAsync(Definition wanted)
     {
         RequireValidName(wanted);
-        await UntilAsync(() => Task.FromResult(Copy.Cluster.IsSettled || released.TakesEntries)).ConfigureAwait(false);
-        var isReleased = released.TakesEntries && !wanted.IsKeyspace;
-        if (!wanted.IsKeyspace && !isReleased)
+        await UntilAsync(() => Task.FromResult(Copy.Cluster.IsSettled)).ConfigureAwait(false);
+        if (!wanted.IsKeyspace)
             wanted = await WithFoundersAsync(wanted).ConfigureAwait(false);
         var waiting = WhenItBegins(wanted);
-        if (isReleased)
-        {
-            RequireFree(Copy, wanted);
-            if (!await released.AddAsync(wanted).ConfigureAwait(false))
-                throw Exists(wanted);
-        }
-        else
-        {
-            await DefineAsync(wanted).ConfigureAwait(false);
-        }
-
+        await DefineAsync(wanted).ConfigureAwait(false);
         return await UntilAsync(() => ServesAsync(wanted)).ConfigureAwait(false) ? "" : waiting;
     }
 

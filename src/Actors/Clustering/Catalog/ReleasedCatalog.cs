@@ -3,15 +3,14 @@ using System.Text.Json;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
-using Actors.Replication.Operations;
 using Akka.Event;
 
 namespace Actors.Clustering;
 
-/// <summary>The group in which released versions keep the created groups. A new cluster does not have it.</summary>
+/// <summary>The group in which store formats 3 to 5 keep the created groups. A new cluster does not have it.</summary>
 /// <remarks>
-/// It takes new entries until the root exists. Each node then copies the entries that it sees into the root. The group stays, because a
-/// write from before the root may be committed at any later time.
+/// Each node copies the entries that it sees into the root. The group stays, because a write from before the root may be committed at
+/// any later time.
 /// </remarks>
 /// <param name="self">This node.</param>
 /// <param name="start">Starts the group of an entry.</param>
@@ -24,14 +23,11 @@ internal sealed class ReleasedCatalog(IGroupHost self, ClusterMetadata metadata,
 
     private readonly ConcurrentDictionary<string, Definition> _entries = [];        // until the root has them
 
-    /// <summary>True while new groups must be written here, so that released nodes learn of them.</summary>
-    public bool TakesEntries => Local.Identity is null && self.SettingsOf(Group) is not null;
-
     private LocalRoot Local => metadata.Local;
 
     /// <summary>Starts the group as soon as the cluster turns out to have it.</summary>
     /// <param name="settings">Makes its settings.</param>
-    /// <param name="isExpected">True when the released version of this program has always started it.</param>
+    /// <param name="isExpected">True when this program has always started it in those formats.</param>
     public void StartIfNeeded(Func<GroupSettings> settings, bool isExpected) => self.Jobs.Start($"look for {Group}", async stop =>
     {
         for (var copy = Local.Copy; copy.Group(Group) is null && !Local.Held.ContainsKey(Group); copy = Local.Copy)
@@ -47,15 +43,6 @@ internal sealed class ReleasedCatalog(IGroupHost self, ClusterMetadata metadata,
         self.Jobs.Repeat($"follow {Group}", Pause, end => table.FollowAsync("", OnEntry, end));
         self.Jobs.Repeat($"copy {Group} into the root", 5 * Pause, _ => CopyAsync());
     });
-
-    /// <summary>Writes an entry. Returns false when there is one with its name.</summary>
-    public async Task<bool> AddAsync(Definition group)
-    {
-        var value = JsonSerializer.SerializeToUtf8Bytes(group.Settings);
-        var written = await new KeyValueClient(self.Replication.Find(Group)).TryPutAsync(group.Name, value, Precondition.IfMissing)
-            .ConfigureAwait(false);
-        return written.Outcome is Outcome.Ok ? written.Changed : throw new OperationFailedException(written.Outcome, written.Error);
-    }
 
     /// <summary>Gives the root the entries that it lacks. The record of a deleted group keeps its entry out.</summary>
     public async Task CopyAsync()

@@ -4,7 +4,7 @@ using Actors.Replication;
 
 namespace Actors.Clustering;
 
-/// <summary>Finds nodes with a version from before the root. They answer no greeting, but their status shows their groups.</summary>
+/// <summary>Finds out which groups a cluster has from before the root. The status of its nodes shows them.</summary>
 internal sealed class LegacySurvey(ILocalGroups self, LocalRoot local, ClusterSettings settings)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);

@@ -1,6 +1,5 @@
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Wire;
 
 namespace Actors.Clustering;
 
@@ -152,7 +151,7 @@ internal sealed class GroupDiagnosis
         if (!hasRoot || !hasSubstitute || _answers.Any(replica => replica.Node == lost))
             return null;
         var advice = _root!.Copy.IsGone(lost)
-            ? $"another node takes the place of {lost}, once all run {VersionNames.Own}"
+            ? $"another node takes the place of {lost}"
             : $"start {lost}; if its machine is gone: actors nodes decommission --dead {lost}";
         var line = $"has no quorum, but {Names(Members.Except(_missing))} has every write: {advice}";
         return Stuck(TroubleKind.NoQuorum, line) with { HasAllWrites = true };

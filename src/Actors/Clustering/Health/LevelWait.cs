@@ -47,7 +47,6 @@ public sealed record LevelWait(
 
     private static IEnumerable<LevelWait> OfGroup(IGrouping<GroupId, ReplicaStatus> answers)
     {
-        // An older version does not report its level, so the leader may not be the one to ask.
         var reporting = answers.Where(replica => replica is { Level: not null, Nodes.Count: > 0 });
         if (reporting.MaxBy(replica => (replica.AppliedIndex, replica.LastIndex)) is not { Level: { } libraryLevel } newest)
             return [];

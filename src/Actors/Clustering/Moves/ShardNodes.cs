@@ -13,7 +13,7 @@ internal sealed class ShardNodes(LocalRoot local) : IShardNodes
 
     public JoinBudget Joins => RecordedLoad.JoinsIn(local.Copy);
 
-    // Each node says itself whether it may hold shards, because the settings of older nodes do not name it.
+    // Each node says itself whether it may hold shards, because the settings of the other nodes may not name it.
     public KeyspaceSettings Present(KeyspaceSettings keyspace)
     {
         var cards = local.Copy.Nodes.Values.Where(node => node.State is not NodeState.Removed).Select(node => node.Card).ToList();

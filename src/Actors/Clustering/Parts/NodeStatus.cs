@@ -24,7 +24,7 @@ public sealed record NodeStatus(NodeId Name, NodeState State, bool IsUp)
     /// <summary>The groups that it belongs to, with the shards and the system groups.</summary>
     public IReadOnlyList<GroupId> Groups { get; init; } = [];
 
-    /// <summary>Its version of the library. It is <c>older</c> for one that reports none, and empty without an answer.</summary>
+    /// <summary>Its version of the library. It is <c>older</c> for a refused one that reports none, and empty without an answer.</summary>
     public string LibraryVersion { get; init; } = "";
 
     /// <summary>The informational version of its entry assembly; empty when it is not known.</summary>

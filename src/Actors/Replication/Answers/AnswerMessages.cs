@@ -15,7 +15,7 @@ internal sealed record LargeAnswer(string Client, Replies Message) : INoSerializ
     /// <summary>Room for the other fields of the message, and for the envelope of the transport.</summary>
     private const int HeaderBytes = 768;
 
-    /// <summary>Sends replies whole if the transport can, because released clients fetch no parts.</summary>
+    /// <summary>Sends replies whole if the transport can.</summary>
     public static void Send(Replies message, string client, IPeers peers, IActorRef node)
     {
         if (Fits(message, client, peers))

@@ -3,7 +3,7 @@ using Actors.Wire;
 
 namespace Actors.Replication;
 
-/// <summary>Tells a client where to fetch a large answer. It is the payload of a refusal, so a released client fails at once.</summary>
+/// <summary>Tells a client where to fetch a large answer. It is the payload of a refusal.</summary>
 /// <param name="Via">The node to ask. Behind a relay, the client may not know the holder.</param>
 internal readonly record struct AnswerOffer(NodeId Holder, NodeId Via, UInt128 Id, int Length)
 {
@@ -31,7 +31,7 @@ internal readonly record struct AnswerOffer(NodeId Holder, NodeId Via, UInt128 I
         w.Text(Via.Value);
         w.UInt128(Id);
         w.Int32(Length);
-        var reason = $"the answer of {Length} bytes does not fit one message: upgrade the client and all nodes, or ask for less";
+        var reason = $"the answer of {Length} bytes does not fit one message: ask for less";
         return new Applied(Outcome.TooLarge, w.ToArray(), index, reason);
     }
 }

@@ -81,7 +81,7 @@ internal readonly record struct BacklogStep(StepKind Kind, byte[] Key, ReadOnlyM
 /// <summary>How a step has ended.</summary>
 internal readonly record struct StepResult(Outcome Outcome, string Reason = "")
 {
-    /// <summary>The target blames the message, so the sender must park it. To an older sender, that means to wait.</summary>
+    /// <summary>The target blames the message, so the sender must park it.</summary>
     public const Outcome Blamed = (Outcome)byte.MaxValue;
 
     /// <summary>The target may have forgotten this message. The reason is its <see cref="BacklogIndex.ChannelFloor"/> in digits.</summary>

@@ -38,7 +38,7 @@ internal sealed partial class ChainReplica
     // Each member knows the waiting clients, because it may become the tail, which answers them. After a failure some addresses are lost, and those clients ask again.
     protected override void OnEntriesTaken(Append m)
     {
-        _promisedBefore = Heard(m.Promise);
+        _promisedBefore = m.Promise;
         for (var i = 0; i < m.Callers.Count; i++)
         {
             var (entry, caller) = (m.Entries[i], m.Callers[i]);
@@ -82,7 +82,7 @@ internal sealed partial class ChainReplica
         if (_successorProgress is null || m.From != _successorProgress.Id)
             return;
         Note(_successorProgress, m);
-        _promisedAfter = Heard(m.Promise);
+        _promisedAfter = m.Promise;
         if (!IsTail && m.Commit > _commit)
         {
             CommitUpTo(Math.Min(m.Commit, _log.Durable), (entry, _) => DropCaller(entry));

@@ -10,7 +10,7 @@ namespace Actors.Replication.Chain;
 /// </remarks>
 internal sealed partial class ChainReplica
 {
-    /// <summary>Allows no lease. Zero cannot say that, because it is what older programs send.</summary>
+    /// <summary>Allows no lease. Zero cannot say that, because the last release reads it as no limit.</summary>
     private static readonly TimeSpan NoPromise = TimeSpan.FromMicroseconds(1);
 
     private TimeSpan _promisedBefore;       // by all members before this one, in this view
@@ -48,9 +48,6 @@ internal sealed partial class ChainReplica
         _records.PromiseOnly(OwnPromise);
         _store.Save();
     }
-
-    // An older program waits as long as its own settings say, so these must be equal on all nodes until the upgrade is over.
-    private static TimeSpan Heard(TimeSpan promise) => promise == TimeSpan.Zero ? TimeSpan.MaxValue : promise;
 
     private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
 }

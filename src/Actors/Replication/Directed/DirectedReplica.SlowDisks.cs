@@ -27,8 +27,7 @@ internal abstract partial class DirectedReplica
     private void AskForPatience()
     {
         var answersLate = _role is ReplicaRole.Learner && !_store.AllIsSaved && ForDisks(_settings.KickAfter) > _settings.KickAfter;
-        var allKnowBusy = _applier.Level >= GroupLevel.RunOnce;
-        if (answersLate && allKnowBusy && !DiskStalls && !LacksAnotherNode)
+        if (answersLate && !DiskStalls && !LacksAnotherNode)
             Send(Source, new Busy(_settings.Id, Epoch, Id));
     }
 

@@ -8,7 +8,7 @@ internal readonly record struct ClockStamp(long Run, TimeSpan Time)
     public bool IsNone => Run == 0;
 }
 
-/// <summary>Travels with entries and acknowledgements, for the age of stale reads. Empty from an older program.</summary>
+/// <summary>Travels with entries and acknowledgements, for the age of stale reads.</summary>
 /// <param name="Sent">When the message was made, by the sender's clock.</param>
 /// <param name="Confirmed">The time for which the sender vouches, by the receiver's clock.</param>
 internal readonly record struct FreshnessStamps(ClockStamp Sent, ClockStamp Confirmed)

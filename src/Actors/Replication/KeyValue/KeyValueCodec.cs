@@ -123,7 +123,7 @@ internal static class KeyValueCodec
 
     // The record: 1, revision (64 bits), value…. The same bytes are stored under the key, sent to its watchers and returned to its readers.
     //   For a deleted key, watchers get 2 and the revision. For a missing key, readers get only 0.
-    //   A key that expires is stored as 3 (4 while paused), revision, due time (64 bits), value…. Released clients cannot read that.
+    //   A key that expires is stored as 3 (4 while paused), revision, due time (64 bits), value…. Clients never see that form.
 
     public static byte[] WriteRecord(long revision, ReadOnlySpan<byte> value) => WriteRecord(Present, revision, value);
 

@@ -62,7 +62,7 @@ internal sealed record Append(
     /// <summary>In place of entries: a part of the entry after <see cref="Previous"/>. Callers and traces belong to that entry.</summary>
     internal EntryPart? Part { get; init; }
 
-    /// <summary>Every node of the group has the entries up to here, so a quiet replica may trim them. 0 from an older program.</summary>
+    /// <summary>Every node of the group has the entries up to here, so a quiet replica may trim them.</summary>
     internal long HeldByAll { get; init; }
 
     /// <summary>No write after <see cref="Applied"/> was acknowledged before the confirmed time.</summary>
@@ -88,13 +88,12 @@ internal sealed record Appended(GroupId Group, Epoch Epoch, MemberId From, long 
     public KnownLevels LevelKnown { get; init; } = KnownLevels.First;
 
     /// <summary>In a chain, how long the sender and all later members wait for the lease of a removed link.</summary>
-    /// <remarks>Zero from an older program.</remarks>
     internal TimeSpan Promise { get; init; }
 
     /// <summary>For the receiver's <see cref="DivergenceDetector"/>.</summary>
     internal AppliedHash Applied { get; init; }
 
-    /// <summary>The sender's own disk. Null from an older program.</summary>
+    /// <summary>The sender's own disk.</summary>
     internal Storage.DiskReport? Disk { get; init; }
 
     /// <summary>Sent only together with <see cref="Disk"/>.</summary>
@@ -187,10 +186,10 @@ internal sealed record StateOffer(GroupId Group, Epoch Epoch, MemberId From, Mem
 internal sealed record FetchState(GroupId Group, Epoch Epoch, MemberId From, LogPosition Position, StateCursor At, HeldRange? Held)
     : ReplicaMessage(Group, Epoch, From)
 {
-    /// <summary>True when the receiver reads <see cref="StateChunk.Compressed"/>. False from an older program.</summary>
+    /// <summary>True when the receiver reads <see cref="StateChunk.Compressed"/>.</summary>
     internal bool ReadsCompressed { get; init; }
 
-    /// <summary>The most chunks that the receiver wants. 0 from an older program, and an older sender always sends four.</summary>
+    /// <summary>The most chunks that the receiver wants.</summary>
     internal byte Chunks { get; init; }
 }
 
@@ -252,7 +251,7 @@ internal enum RequestKind : byte
 /// <summary>One request of a client. <paramref name="Sequence"/> is the number of a command in its session. For the other kinds it only connects the reply with the request.</summary>
 internal readonly record struct Request(RequestKind Kind, long Sequence, ReadOnlyMemory<byte> Token, ReadOnlyMemory<byte> Payload)
 {
-    /// <summary>How long the client of a read waits. It travels in place of the token, which 0.2.0 ignores and leaves empty.</summary>
+    /// <summary>How long the client of a read waits. It travels in place of the token.</summary>
     internal TimeSpan ReadTimeout =>
         Token.Length == sizeof(int) ? TimeSpan.FromMilliseconds(BitConverter.ToInt32(Token.Span)) : ClientSettings.DefaultTimeout;
 
@@ -297,7 +296,7 @@ internal sealed record Replies(GroupId Group, NodeId From, long Number, IReadOnl
     /// <summary>See <see cref="GroupReply.IsLossy"/>.</summary>
     public bool IsLossy { get; init; }
 
-    /// <summary>See <see cref="GroupReply.SyncsSlowly"/>. False from an older program.</summary>
+    /// <summary>See <see cref="GroupReply.SyncsSlowly"/>.</summary>
     internal bool SyncsSlowly { get; init; }
 }
 

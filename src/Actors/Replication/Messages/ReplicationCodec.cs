@@ -81,7 +81,7 @@ internal static partial class ReplicationCodec
 
     public static void Write(ByteWriter w, ReplicationMessage message)
     {
-        // A released client cannot read the id of a later generation.
+        // A client knows its group by the name, without the generation.
         w.Text((message is Replies or Redirect or Changes ? message.Group.Name : message.Group).Value);
         if (message is ReplicaMessage between)
             WriteWithEpoch(w, between);

@@ -76,7 +76,7 @@ internal static class StatusCodec
 
     public static ReplicaStatus Read(ref ByteReader r, GroupId group) => StatusLabels.Unpack(ReadFields(ref r, group));
 
-    // Each release ends its status at another field. That shows the highest level of a program that does not report it.
+    // A node that is refused may end its status early. That end shows its highest level.
     private static ReplicaStatus ReadFields(ref ByteReader r, GroupId group)
     {
         var node = Fields.ReadNode(ref r);

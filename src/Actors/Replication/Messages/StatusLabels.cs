@@ -3,8 +3,8 @@ using Actors.Storage;
 
 namespace Actors.Replication;
 
-/// <summary>Carries the newer fields of a <see cref="ReplicaStatus"/> among its labels, which all versions can read.</summary>
-/// <remarks>They cannot be appended, because a released program takes any 40 further bytes for a backlog.</remarks>
+/// <summary>Carries the newer fields of a <see cref="ReplicaStatus"/> among its labels.</summary>
+/// <remarks>They cannot be appended, because a peer takes any 40 further bytes for a backlog.</remarks>
 internal static class StatusLabels
 {
     private const string ReplacingState = "actors.replacing-state";
@@ -63,11 +63,10 @@ internal static class StatusLabels
         }
     }
 
-    /// <summary>Moves the fields out of the labels. For an older node, it derives them as far as possible.</summary>
+    /// <summary>Moves the fields out of the labels.</summary>
     public static ReplicaStatus Unpack(ReplicaStatus status)
     {
         var labels = status.Labels.ToDictionary();
-        int? highestOfOutsider = status is { Role: ReplicaRole.Outside, Purge: not null } ? status.MachineLevel : null;
         var trailing = labels.Remove(Trailing, out var names) ? names.Split(' ') : [];
         var space = (TakeLong(Free), TakeLong(Total), TakeLong(Reserve));
         var (effects, failing) = (TakeLong(Effects) ?? 0, TakeLong(FailingEffects) ?? 0);
@@ -75,12 +74,12 @@ internal static class StatusLabels
         {
             IsReplacingState = labels.Remove(ReplacingState),
             OwesCut = labels.Remove(OwesCut),
-            Conditions = (ReplicaCondition?)Take(Conditions) ?? OfFault(status.Fault) | OfCondition(status.Condition),
+            Conditions = (ReplicaCondition?)Take(Conditions) ?? ReplicaCondition.None,
             Divergence = labels.Remove(Divergence, out var divergence) ? divergence : "",
             Execution = (Execution?)Take(RunsOnce) ?? Execution.Everywhere,
             Level = Take(Level),
             HighestLevel = Take(HighestLevel) ?? status.HighestLevel,
-            HighestMachineLevel = Take(HighestMachineLevel) ?? highestOfOutsider,
+            HighestMachineLevel = Take(HighestMachineLevel),
             RecoveredRevision = TakeLong(RecoveredRevision) ?? 0,
             Space = space is ({ } free, { } total, { } reserve) ? new VolumeSpace(free, total, reserve) : null,
             SyncTime = TakeLong(SyncTicks) is { } ticks ? new TimeSpan(ticks) : null,
@@ -98,19 +97,4 @@ internal static class StatusLabels
             return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
         }
     }
-
-    // The texts below are those of the released programs. They must not follow later changes of the wording.
-    private static ReplicaCondition OfFault(string text) =>
-        text.EndsWith("the disk takes no writes", StringComparison.Ordinal) ? ReplicaCondition.DiskStuck : ReplicaCondition.None;
-
-    private static ReplicaCondition OfCondition(string text) => text switch
-    {
-        "" => ReplicaCondition.None,
-        "the cluster serves nothing until the backup of actors.restore-from is restored" => ReplicaCondition.AwaitsRestore,
-        "a change of the protocol waits for the directory's decision" => ReplicaCondition.ChangeWaits,
-        _ when text.StartsWith("the group holds only a part of a backup", StringComparison.Ordinal) => ReplicaCondition.Restoring,
-        _ when text.StartsWith("the shard may have lost a decision", StringComparison.Ordinal) => ReplicaCondition.RangeInDoubt,
-        _ when text.EndsWith("are put aside", StringComparison.Ordinal) => ReplicaCondition.EntriesAside,
-        _ => ReplicaCondition.WritesWait,
-    };
 }

@@ -41,7 +41,7 @@ internal sealed class DeletedGroups(ReplicationEnvironment environment) : Untype
             environment.Peers.Client(m.ReplyTo).Tell(new Replies(m.Group, environment.Node, m.Number, part), ActorRefs.NoSender);
     }
 
-    // A watch that has begun ends as if its changes were compacted. Released clients know no other end.
+    // A watch that has begun ends as if its changes were compacted.
     private void End(AskChanges m) => environment.Peers.Client(m.ReplyTo).Tell(
         m.Seen == EventCursor.Present ? Changes.Elsewhere(m)
         : new Changes(m.Group, m.Number, m.Seen.After + 1, m.Seen, []) { From = m.Seen },

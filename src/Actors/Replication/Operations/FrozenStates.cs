@@ -18,7 +18,7 @@ internal enum FrozenRequest : byte
     Drop = 2,
     Read = 3,
 
-    /// <summary>Freezes one replica without its group. The answer has its revision and state machine; an older node's is empty.</summary>
+    /// <summary>Freezes one replica without its group. The answer has its revision and state machine.</summary>
     FreezeAlone = 4,
 
     /// <summary>

@@ -15,7 +15,7 @@ internal sealed record StateFacts(string StateMachine, int MachineLevel, bool Is
 
     public bool TakesPlans => Level >= GroupLevel.RestorePlans;
 
-    /// <summary>All names of the state machine at the replica that has answered. Sessions and released programs have none.</summary>
+    /// <summary>All names of the state machine at the replica that has answered. Sessions have none.</summary>
     public IReadOnlyList<string> Aliases { get; init; } = [];
 
     /// <summary>For a shard, the names of the keyspace's state machine.</summary>

@@ -28,7 +28,7 @@ internal sealed partial class PrimaryBackupReplica
     {
         if (_settings.IsLossy || m is FetchState or StateChunk)      // these messages name a position that was offered
             return true;
-        var kinship = m.Losses is { } losses ? AcceptedLosses.Compare(_history.Known, losses) : IsFromBefore(m) ? Kinship.Ahead : Kinship.Same;
+        var kinship = AcceptedLosses.Compare(_history.Known, m.Losses ?? []);
         switch (kinship)
         {
             case Kinship.Same:
@@ -48,9 +48,6 @@ internal sealed partial class PrimaryBackupReplica
                 return false;
         }
     }
-
-    // A message without losses may come from an older program, which does not send them. A member that joined after the loss has an id from after the loss, or is in this replica's views.
-    private bool IsFromBefore(ReplicaMessage m) => _history.Known.Count > 0 && !m.From.IsNone && m.From.Joined < _history.Known[^1].At && !_views.Everyone.Contains(m.From);
 
     /// <summary>Steps down and joins again, because the group went on without this member. The log stays as it is until the group's log shows where the two differ.</summary>
     private void GiveWay(ReplicaMessage m)

@@ -1,5 +1,4 @@
 using Actors.Membership;
-using Actors.Wire;
 using Akka.Event;
 
 namespace Actors.Replication.PrimaryBackup;
@@ -71,7 +70,7 @@ internal sealed partial class PrimaryBackupReplica
         var silent = _views.Newest.Members.FirstOrDefault(member => !IsOwn(member) && !HeardWithin(member, _settings.KickAfter));
         return silent.IsNone ? null
             : $"writes wait for {silent.Node}, because min-in-view is {_settings.MinInView}: start it; "
-                + $"if it has lost its data, its empty disk takes the place once all nodes run {VersionNames.Own}";
+                + "if it has lost its data, its empty disk takes the place";
     }
 
     /// <summary>Appends a view entry. The view is in force from now on, and joint with the views before it until it is committed.</summary>

@@ -56,7 +56,7 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     /// <summary>The highest levels that are known to the member and to every replica that takes entries through it.</summary>
     public KnownLevels LevelKnown { get; set; } = KnownLevels.First;
 
-    /// <summary>Null until the member has answered, and from an older program.</summary>
+    /// <summary>Null until the member has answered.</summary>
     public DiskReport? Disk { get; set; }
 
     /// <summary>When the member was last heard. Until it is heard, this is the time at which this replica began to lead.</summary>

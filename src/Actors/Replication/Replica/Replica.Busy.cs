@@ -34,8 +34,7 @@ internal abstract partial class Replica
 
     private void KeepAliveDuringMessage()
     {
-        var allKnowBusy = _applier.Level >= GroupLevel.RunOnce;
-        if (_keepAlive is { IsWorking: false } && allKnowBusy && _isRecovered)
+        if (_keepAlive is { IsWorking: false } && _isRecovered)
             _keepAlive.Begin(NewBusySignal(), _pauses.Late(Now));
     }
 

@@ -65,8 +65,7 @@ internal abstract partial class Replica
             : _settings.IsLossy ? $"{group} has durability = memory, which allows no other protocol, commit, authority or reads"
             : WhyIllegal(mode) is { } illegal ? illegal
             : _environment.Directory is null ? "the directory decides on a change, and this cluster has none: set actors.directory.members on all nodes, as in config/change.conf"
-            : _applier.Level < GroupLevel.Modes ? $"{group} can change when all its nodes have run {VersionNames.Own} together: "
-                + $"it is at level {_applier.Level}, and needs level {GroupLevel.Modes}"
+            : IsBelowBaseLevels ? $"{group} is starting: try again"
             : !IsSettled || !MayOrder || View!.Learners.Count > 0 || View.Members.Count < _settings.MinInView ? $"a change needs every member of {group}, and a node is silent or joining: wait for it, or remove it"
             : null;
     }

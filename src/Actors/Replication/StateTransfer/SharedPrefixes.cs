@@ -9,7 +9,7 @@ internal readonly record struct SharedPrefixes(int At, int Next)
     /// <summary>With its other fields, such a chunk fits the default frame of Akka.Remote.</summary>
     private const int MaxPlainBytes = 124_000;
 
-    /// <summary>Null for a chunk that fits a message as it is. Version 0.2.0 reads only those.</summary>
+    /// <summary>Null for a chunk that fits a message as it is.</summary>
     public static SharedPrefixes? Of(StateChunk chunk)
     {
         var next = chunk.Next?.Key ?? default;

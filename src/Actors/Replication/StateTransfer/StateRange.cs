@@ -34,7 +34,7 @@ internal sealed record HeldRange(byte[] End, UInt128 Hash);
 /// <summary>Reads a state in order, in parts of limited size.</summary>
 internal static class StateRange
 {
-    /// <summary>The smallest <see cref="FetchWindow"/>, and the only one of older programs. One comparison covers as many chunks.</summary>
+    /// <summary>The smallest <see cref="FetchWindow"/>. One comparison covers as many chunks.</summary>
     public const int ChunksPerFetch = 4;
 
     private const int PieceHeader = 16;     // two lengths, offset and total

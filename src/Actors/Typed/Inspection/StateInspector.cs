@@ -65,8 +65,6 @@ public sealed class StateInspector(IReplicatedGroup group)
     private async Task<StatePage<T>> AskAsync<T>(InspectionQuery query, ReadItem<T> read, CancellationToken cancellation)
     {
         var reply = await group.TryQueryAsync(query.Encode(), cancellation).ConfigureAwait(false);
-        if (MachineCall.UnknownCommand.Matches(reply.Error ?? ""))
-            throw Failure(Outcome.Failed, "the node that answered has an older program: upgrade all nodes");
         if (reply.Outcome is not Outcome.Ok)
             throw Failure(reply.Outcome, reply.Error!);
         if (!reply.Payload.Span.StartsWith(InspectionQuery.AnswerMark))

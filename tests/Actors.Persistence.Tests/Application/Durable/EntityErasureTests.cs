@@ -190,13 +190,10 @@ public sealed class EntityErasureTests : NotebookTest
         await Eventually.TrueAsync("the node knows it", () => node.Cluster.State.Members.Count == 2);
 
         var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => book.Ask(new Script("erase"), "forget"));
-        using (CallerContext.Of("user", "eve").Enter())
-            await book.Ask(new Script("who asked; soon t who fired"));
 
         Assert.True(refusal.NotApplied);
         Assert.Matches(@"an erasure needs .* on all members: upgrade 127\.0\.0\.1:\d+$", refusal.Message);
-        await Eventually.TrueAsync("the timer has fired", async () => (await book.Ask(new Script())).Lines is ["a", "asked:eve", "fired:"]);
-        await node.LogsAsync("stores its context only with its events");
+        Assert.Equal(["a"], (await book.Ask(new Script())).Lines);
         await cluster.StopAsync(old);
         await Eventually.TrueAsync("it has left", () => node.Cluster.State.Members.Count == 1);
         Assert.Empty((await book.Ask(new Script("erase"), "forget")).Lines);

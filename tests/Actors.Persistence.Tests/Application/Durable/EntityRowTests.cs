@@ -48,7 +48,7 @@ public sealed class EntityRowTests
         var early = await Assert.ThrowsAsync<OperationFailedException>(async () => await Journal.Entities.RequireLevelAsync());
         var late = await Assert.ThrowsAsync<OperationFailedException>(() => CommitAsync(new RequestId(1, 1)));
 
-        Assert.Contains("start all nodes with 0.4.0", early.Message);
+        Assert.Contains("needs level 9", early.Message);
         Assert.EndsWith("17 is not a command of this version", late.Message);
         Assert.Empty(_group.State);
     }

@@ -111,14 +111,6 @@ public sealed class EntityTokenTests : NotebookTest
     }
 
     [Fact]
-    public void The_advice_of_an_older_node_to_take_a_new_token_is_not_passed_on()
-    {
-        var answer = EntityAnswer.Of(Outcome.TokenReused, "the token was used for another request: take a new one");
-
-        Assert.Equal($"Till 'ann' could not answer Pay: {EntityAnswer.TokenReuse}", answer.FailureOf("Till 'ann'", new Pay(1)).Message);
-    }
-
-    [Fact]
     public void The_canonical_fingerprint_and_a_transient_failure_travel() => Gen.Long.Nullable().Select(Gen.Bool).Sample((hash, flag) =>
     {
         var request = EntityRequest.Decode(new EntityRequest { CanonicalFingerprint = hash }.Encode());

@@ -8,7 +8,6 @@ using Actors.ThinClients;
 using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using ReleasedContracts;
 
 namespace Actors.Persistence.Tests.Application.FrontEnds;
 
@@ -89,7 +88,7 @@ public sealed class ThinClientTests : FrontEndTest
     }
 
     [Theory]
-    [InlineData("diary", false, "0.4.0 or later")]
+    [InlineData("diary", false, "it needs one that has entities or topics")]
     [InlineData("billing", true, "the nodes run the application 'diary'")]
     public async Task A_client_without_a_gateway_is_not_ready_and_says_why(string name, bool hasEntities, string reason)
     {
@@ -248,15 +247,10 @@ public sealed class ThinClientTests : FrontEndTest
         "runs no entities", (await Assert.ThrowsAsync<ConfigurationException>(() => Cluster.StartThinClientAsync(Declare))).Message);
 
     [Fact]
-    public async Task Contracts_that_were_built_against_0_3_0_or_only_against_the_contracts_keep_their_names()
+    public async Task Contracts_that_were_built_only_against_the_contracts_keep_their_names()
     {
         var serialization = (await Cluster.StartThinClientAsync()).System.Serialization;
-        var built = typeof(ReleasedRequest).Assembly.GetReferencedAssemblies().Single(name => name.Name is ['A', ..]);
 
-        var old = serialization.Deserialize("""{"Text":"a"}"""u8.ToArray(), 1650, "released-request");
-
-        Assert.Equal("Actors.Application 0.3.0.0", $"{built.Name} {built.Version}");
-        Assert.Equal(new ReleasedRequest("a"), Assert.IsAssignableFrom<IRequest<string>>(old));
         Assert.IsType<Prices.GetPrice>(serialization.Deserialize("{}"u8.ToArray(), 1650, "get-price"));
         Assert.Equal(["System.Runtime"], typeof(NameAttribute).Assembly.GetReferencedAssemblies().Select(name => name.Name));
     }

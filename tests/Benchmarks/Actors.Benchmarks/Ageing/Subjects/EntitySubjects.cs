@@ -81,7 +81,7 @@ internal sealed class EntityErasureSubject : JournalSubject
     protected override async Task PrepareAsync()
     {
         var journal = (await Journal.WriterAsync(Part)).Entities;
-        Require(await journal.HasLevelAsync(JournalMachine.NinthLevel), journal.NeedsNinthLevel("an erasure"));
+        await journal.RequireLevelAsync();
     }
 
     protected override async Task OperateAsync(long number)

@@ -49,7 +49,7 @@ internal sealed class ControlHistory(TestKit.Simulation simulation, TimeSpan ahe
 
         public byte HighestLevel => _machine.HighestLevel;
 
-    public byte BaseLevel => _machine.BaseLevel;
+        public byte BaseLevel => _machine.BaseLevel;
 
         public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply) =>
             _machine.Apply(command, new Context(context, history, Json.Read<ControlRequest>(command).Operation is ControlOperation.Create), reply);

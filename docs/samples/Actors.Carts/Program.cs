@@ -1,12 +1,6 @@
 using System.Globalization;
 using Actors.Carts;
 
-if (args is ["--pod", var file])
-{
-    await CartPod.RunAsync(file);
-    return;
-}
-
 // The story starts this program again for each node.
 if (args is [var node, var data, .. var ports])
 {

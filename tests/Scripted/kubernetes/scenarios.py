@@ -307,7 +307,7 @@ def apply_manifests(release, text, image, replicas):
 
 
 def with_secrets_by_hand(namespace, **values):
-    """The certificate has the names and usages that cert-manager gets from certificates.yaml."""
+    """The certificate has the names and usages that cert-manager gets from the release's certificates.yaml."""
     store = Release(namespace, "store", **values)
     with tempfile.TemporaryDirectory() as folder:
         request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90".split()
@@ -337,19 +337,6 @@ def move():
     load.stop().require_all_in(store.address())
 
 
-def manifests():
-    store, folder = with_secrets_by_hand("manifests"), REPOSITORY / "config/kubernetes"
-    store.kubectl("apply", "--dry-run=server", "--validate=strict", "-f", folder / "application.yaml", "-f", folder / "network.yaml")
-    apply_manifests(store, (folder / "nodes.yaml").read_text(), PLAIN, replicas=3)
-    require_dashboard(store)
-    store.actors("status")
-    load = KeyLoad(store)
-    store.kubectl("rollout", "restart", "statefulset/store")
-    store.kubectl("rollout", "status", "statefulset/store", "--timeout=5m")
-    load.stop().require_no_failure()
-    load.require_all_in(store.address())
-
-
 def spread():
     """The real scheduler places the chart's pods on machines that are only objects."""
     shop = Release("spread", onePodPerMachine=True, nodeSelector={"only": "object"}, tolerations=[{"operator": "Exists"}])
@@ -370,7 +357,7 @@ def spread():
     until("a pod without a machine", lambda: "anti-affinity" in json.dumps([pod["status"] for pod in shop.pods().values()]))
 
 
-SCENARIOS = {each.__name__: each for each in (publish, upgrade, outage, rollback, resize, loss, restore, rendered, move, manifests, spread)}
+SCENARIOS = {each.__name__: each for each in (publish, upgrade, outage, rollback, resize, loss, restore, rendered, move, spread)}
 
 
 def main(names):

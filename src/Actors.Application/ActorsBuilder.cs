@@ -43,7 +43,11 @@ public sealed class ActorsBuilder
     }
 
     /// <summary>Akka.Remote sends and receives many messages with one system call.</summary>
-    /// <inheritdoc cref="TransportHosting.WithBufferedTransport" path="/remarks"/>
+    /// <remarks>
+    /// The transport talks to Akka's own, so nodes can change one by one. It runs on the thread pool, so a blocked pool delays the
+    /// heartbeats of the Akka cluster. Of <c>akka.remote.dot-netty.tcp</c>, it uses the hosts, the ports, <c>tcp-reuse-addr</c>,
+    /// <c>connection-timeout</c> and <c>maximum-frame-size</c>. Its TLS is that of <c>actors.tls.folder</c>, or that of Akka.Remote.
+    /// </remarks>
     public bool BufferedTransport { get; set; }
 
     /// <summary>Calls of entities take connections of their own, at the port of Akka.Remote. A shard's move then loses none.</summary>
@@ -219,7 +223,10 @@ public sealed class ActorsBuilder
 
     /// <summary>Lets a handler carry out the effects of an entity, group, keyspace or projection.</summary>
     /// <remarks>Client nodes run only those of entities.</remarks>
-    /// <inheritdoc cref="EffectHosting.WithEffectHandler" path="/typeparam"/>
+    /// <typeparam name="THandler">
+    /// An <see cref="IEffectHandler{TEffect}"/> or <see cref="IEffectHandler{TEffect, TCommand}"/>. Each call has its own scope of the
+    /// services. The handler comes from that scope, or is made for the call if it is not registered.
+    /// </typeparam>
     /// <param name="name">The name of the entity, group, keyspace or projection.</param>
     /// <param name="settings">Null for the defaults.</param>
     public ActorsBuilder AddEffectHandler<THandler>(string name, EffectSettings? settings = null) where THandler : class
@@ -228,7 +235,12 @@ public sealed class ActorsBuilder
         return this;
     }
 
-    /// <inheritdoc cref="SqlImportHosting.WithSqlImport"/>
+    /// <summary>
+    /// Copies the rows of Akka.Persistence.Sql into an empty journal, with their order, times and offsets, and follows the running
+    /// application. Call it on every node, and keep the settings of the SQL plugins. <see cref="SqlImportOptions.Switch"/> ends it.
+    /// </summary>
+    /// <param name="database">From the application's own driver. It is only read, and may be a standby.</param>
+    /// <param name="options">Null for the defaults.</param>
     public ActorsBuilder ImportFromSql(DbDataSource database, SqlImportOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(database);

@@ -103,13 +103,8 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
     private void AddJournal()
     {
         // Akka's default store for remembered entities is a folder, which tests would share.
-        if (!_plan.Has<JournalFeature>())
-            Add(() => new JournalFeature(declared.Journal, keepsShardingStore: !declared.IsNewApplication && !IsTest));
-        else if (declared.Journal is not null)
-            _mistakes.Add("ConfigureJournal cannot act beside WithReplicatedPersistence: keep one of them");
-
-        var needsFailover = declared.FastFailover && HasCluster && !IsTest;
-        if (needsFailover && !_plan.Has<FailoverFeature>())
+        Add(() => new JournalFeature(declared.Journal, keepsShardingStore: !declared.IsNewApplication && !IsTest));
+        if (declared.FastFailover && HasCluster && !IsTest)
             Add(() => new FailoverFeature(akka.Hocon()));
 
         // Later features look at the plugins that an import changes.
@@ -120,7 +115,7 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
     // Code may start sharding or a singleton at any time, so each Akka cluster counts.
     private void RequireSwitches()
     {
-        var needsFailover = (_choice.HasCluster || declared.Entities.Count > 0) && !_plan.Has<FailoverFeature>();
+        var needsFailover = _choice.HasCluster || declared.Entities.Count > 0;
         if (!IsTest && !_isTool && declared.OpenSwitches(needsFailover).ToList() is [_, ..] open)
             _mistakes.Add($"set these to true or false in the function of AddReplication: {string.Join("; ", open)}");
     }

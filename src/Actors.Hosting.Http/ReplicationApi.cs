@@ -17,9 +17,7 @@ namespace Actors.Hosting.Http;
 /// </example>
 public static class ReplicationApi
 {
-    /// <summary>
-    /// Adds the services for <see cref="MapReplication"/>. Call it in addition to <c>AddAkka</c> with <c>WithReplication</c>.
-    /// </summary>
+    /// <summary>Adds the services for <see cref="MapReplication"/>, beside <c>AddActors</c> or <c>AddReplication</c>.</summary>
     public static IServiceCollection AddReplicationApi(this IServiceCollection services, Action<ReplicationApiOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -27,7 +25,7 @@ public static class ReplicationApi
             services.Configure(configure);
         if (services.Any(service => service.ServiceType == typeof(MappedApi)))
             return services;
-        return services.AddOptions().AddReplication().AddApiServices()
+        return services.AddOptions().AddNodeServices().AddApiServices()
             .AddSingleton<MappedApi>()
             .AddSingleton(provider => provider.GetRequiredService<MappedApi>().Describe())
             .AddSingleton<IStartupFilter>(provider => provider.GetRequiredService<MappedApi>())
@@ -63,7 +61,7 @@ public static class ReplicationApi
     /// It uses TLS when the node does. Beyond loopback it needs TLS and a token, or <see cref="ReplicationOptions.Insecure"/>. A wrong
     /// setting or a port in use ends the start of the host with a <see cref="ConfigurationException"/>.
     /// </remarks>
-    /// <param name="builder">The builder that also gets <c>WithReplication</c>.</param>
+    /// <param name="builder">The builder of <c>ConfigureAkka</c> or <c>AddAkka</c>.</param>
     /// <param name="port">The TCP port. By default that of <see cref="ReplicationOptions.Http"/>.</param>
     /// <param name="host">The address to listen on. By default that of <see cref="ReplicationOptions.Http"/>, or else 127.0.0.1.</param>
     /// <param name="configure">Sets further options.</param>

@@ -17,7 +17,6 @@ internal sealed class DefaultPlugins
     private const string InMemoryJournal = "akka.persistence.journal.inmem";
     private const string LocalStore = "akka.persistence.snapshot-store.local";
     private const string LocalFolder = $"{LocalStore}.dir";
-    private const string Order = "add your HOCON before WithReplicatedPersistence()";
 
     private static readonly Config AkkaDefaults = Akka.Persistence.Persistence.DefaultConfig();
     private static readonly string AkkaDefaultsText = AkkaDefaults.ToString();
@@ -25,15 +24,13 @@ internal sealed class DefaultPlugins
     private readonly IHoconElement? _chosenJournal;     // null unless this class has set the plugin
     private readonly IHoconElement? _chosenStore;
     private readonly bool _hadDefaultJournal;
-    private readonly bool _hadDefaultStore;
 
     public DefaultPlugins(AkkaConfigurationBuilder builder)
     {
         var config = builder.Configuration.GetOrElse(Config.Empty);
         _hadDefaultJournal = IsAkkaDefault(config, Journal);
-        _hadDefaultStore = IsAkkaDefault(config, SnapshotStore);
         _chosenJournal = Choose(Journal, JournalPlugins.Replicated.Journal);
-        var staysLocal = _hadDefaultStore && FolderWithSnapshots(config) is not null;
+        var staysLocal = IsAkkaDefault(config, SnapshotStore) && FolderWithSnapshots(config) is not null;
         _chosenStore = staysLocal ? null : Choose(SnapshotStore, JournalPlugins.Replicated.SnapshotStore);
 
         IHoconElement? Choose(string key, string replicated)
@@ -61,14 +58,10 @@ internal sealed class DefaultPlugins
     public static string? FolderOfIgnoredSnapshots(Config config) =>
         config.GetString(SnapshotStore) == JournalPlugins.Replicated.SnapshotStore ? FolderWithSnapshots(config) : null;
 
-    /// <exception cref="ConfigurationException">HOCON that was added after the choice would cause a loss of data.</exception>
-    public void CheckAndLog(ActorSystem system)
+    public void Log(ActorSystem system)
     {
         var config = system.Settings.Config;
         var log = Logging.GetLogger(system, typeof(DefaultPlugins));
-        if (IsAkkaDefault(config, Journal))
-            throw new ConfigurationException($"{Journal} was replaced by Akka's default, which loses all events at a restart: {Order}");
-
         var journal = config.GetString(Journal);
         log.Info("persistent actors use the journal {0} and the snapshot store {1}", journal, config.GetString(SnapshotStore));
         if (journal == InMemoryJournal)
@@ -82,18 +75,16 @@ internal sealed class DefaultPlugins
     /// <returns>A warning, or null.</returns>
     private string? CheckSnapshotStore(Config config)
     {
+        if (FolderWithSnapshots(config) is not { } folder)
+            return null;
         if (IsAkkaDefault(config, SnapshotStore))
         {
-            return FolderWithSnapshots(config) is { } kept
-                ? $"{SnapshotStore} stays {LocalStore}, because {kept} has snapshots. They are not replicated: "
-                    + $"import them with JournalCopy, and set it to {JournalPlugins.Replicated.SnapshotStore}"
-                : $"{SnapshotStore} was replaced by Akka's default, which keeps snapshots on this node only: {Order}";
+            return $"{SnapshotStore} stays {LocalStore}, because {folder} has snapshots. They are not replicated: "
+                + $"import them with JournalCopy, and set it to {JournalPlugins.Replicated.SnapshotStore}";
         }
 
-        if (!HasChosenStore(config) || FolderWithSnapshots(config) is not { } folder)
+        if (!HasChosenStore(config))
             return null;
-        if (_hadDefaultStore)
-            throw new ConfigurationException($"{LocalFolder} is set too late, so the snapshots in {folder} would not be read: {Order}");
 
         // With these settings, earlier starts have used the replicated store too. It may have newer snapshots.
         return $"{folder} has snapshots that the replicated snapshot store does not read: "

@@ -9,8 +9,10 @@ using Actors.Wire;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
+using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
+using Microsoft.Extensions.Hosting;
 
 namespace Actors.Persistence;
 
@@ -26,6 +28,7 @@ internal sealed class JournalFeature(Func<GroupSettings, GroupSettings>? group, 
         ConfigurationFactory.FromResource("Actors.Persistence.reference.conf", typeof(JournalFeature).Assembly);
 
     private bool _remembersEntities;
+    private bool _hasAkkasStore;
 
     public Func<GroupSettings, GroupSettings> Group => group ?? (same => same);
 
@@ -40,10 +43,11 @@ internal sealed class JournalFeature(Func<GroupSettings, GroupSettings>? group, 
 
     public override void Configure(AkkaConfigurationBuilder akka)
     {
-        _remembersEntities = !keepsShardingStore && !SetsStore(akka.Hocon());
+        var isOpen = !SetsStore(akka.Hocon());
+        (_remembersEntities, _hasAkkasStore) = (isOpen && !keepsShardingStore, isOpen && keepsShardingStore);
         if (_remembersEntities)
             akka.AddHocon($"{Sharding}.{Store} = eventsourced", HoconAddMode.Prepend);
-        Plugins = NodePlan.Of(akka).Find<JournalFeature>()?.Plugins ?? new DefaultPlugins(akka);
+        Plugins = new DefaultPlugins(akka);
         akka.AddHocon(Defaults, HoconAddMode.Append);
     }
 
@@ -74,18 +78,20 @@ internal sealed class JournalFeature(Func<GroupSettings, GroupSettings>? group, 
         return false;
     }
 
-    private static void StandBy(ActorSystem system)
+    private void StandBy(ActorSystem system)
     {
         if (!MemberMonitor.IsMember(system))
             return;
         AkkaCheck.Of(system).Require(AkkaInternals.RegionPlugins.ForStandby);
         StandbyCoordinators.Of(system).Start();
+        if (_hasAkkasStore)
+            new RememberedEntityCheck(system, DependencyResolver.For(system).Resolver.GetService<IHostApplicationLifetime>()).Start();
     }
 
     private void Start(ActorSystem system)
     {
         const string Line = "{0}.{1} = eventsourced: sharding remembers entities in the replicated journal, also while all nodes are down";
-        Plugins.CheckAndLog(system);
+        Plugins.Log(system);
         PersistenceGroups.Of(system).StartPlugins();     // the other nodes need these replicas
         if (MemberMonitor.IsMember(system))
             MemberMeter.Start(system);

@@ -25,7 +25,7 @@ internal sealed class PersistenceGroups : IExtension
     private PersistenceGroups(ExtendedActorSystem system)
     {
         _system = system;
-        _leases = new Lazy<IReplicatedGroup>(() => Start<LeaseMachine>("leases", nameof(PersistenceHosting.WithReplicatedLease)));
+        _leases = new Lazy<IReplicatedGroup>(() => Start<LeaseMachine>("leases", $"{nameof(PersistenceHosting.WithReplicatedLease)}()"));
         _settings = new Lazy<PluginSettings>(() => new PluginSettings(system.Settings.Config));
     }
 
@@ -122,7 +122,7 @@ internal sealed class PersistenceGroups : IExtension
         {
             if (!_journals.TryGetValue(name, out var known))
             {
-                _journals[name] = known = (Start<JournalMachine>(name, nameof(PersistenceHosting.WithReplicatedPersistence)), first);
+                _journals[name] = known = (Start<JournalMachine>(name, "AddActors or AddReplication"), first);
                 var client = new JournalClient(known.Group, TimeProvider.System, NewsPatience);
                 KeptEventExpiry.Start(client, keepsFor, Jobs, TimeProvider.System);
                 if (name == first)
@@ -170,7 +170,7 @@ internal sealed class PersistenceGroups : IExtension
         var plan = NodePlan.Of(_system);
         var isLease = typeof(TMachine) == typeof(LeaseMachine);
         var with = (isLease ? plan.Find<LeaseFeature>()?.Group : plan.Find<JournalFeature>()?.Group)
-            ?? throw new ConfigurationException($"actor system '{_system.Name}' has no group '{name}': call {call}() in AddAkka(...)");
+            ?? throw new ConfigurationException($"actor system '{_system.Name}' has no group '{name}': call {call}");
         var machine = isLease ? PersistenceMachines.Leases : PersistenceMachines.Journal;
         return IHostedNode.Of(_system).AddGroup(new GroupId(name), machine, () => new TMachine(), with);
     }

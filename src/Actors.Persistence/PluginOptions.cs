@@ -8,7 +8,7 @@ namespace Actors.Persistence;
 
 /// <summary>A replicated journal, for Akka's <c>WithJournal</c> and <c>ShardOptions</c>.</summary>
 /// <remarks>
-/// The builder also needs <c>AddActors</c>, <c>AddReplication</c> or <see cref="PersistenceHosting.WithReplicatedPersistence"/>.
+/// The application also needs <c>AddActors</c> or <c>AddReplication</c>.
 /// <c>Serializer</c> replaces only the binding of <c>System.Object</c>. A circuit breaker is slow, so the journal has one only if you set
 /// <c>max-failures</c>, or a <c>call-timeout</c> below <c>timeout</c>. Akka's health check commits an empty command in each group, and
 /// fails after 3 s.

@@ -10,7 +10,7 @@ using Akka.Persistence.Journal;
 
 namespace Actors.Persistence;
 
-/// <summary>The journal plugin <c>akka.persistence.journal.replicated</c>, which <see cref="PersistenceHosting.WithReplicatedPersistence"/> sets up.</summary>
+/// <summary>The journal plugin <c>akka.persistence.journal.replicated</c>.</summary>
 /// <remarks>
 /// It stores all events of a request or none, and never rejects a single one: the actor would continue with the next number. If the events were not stored, the actor stops, and its next start finds out what
 /// the journal has.

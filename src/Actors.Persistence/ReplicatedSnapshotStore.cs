@@ -6,7 +6,7 @@ using Akka.Persistence.Snapshot;
 
 namespace Actors.Persistence;
 
-/// <summary>The snapshot store <c>akka.persistence.snapshot-store.replicated</c>, which <see cref="PersistenceHosting.WithReplicatedPersistence"/> sets up. It uses the same groups as the journal.</summary>
+/// <summary>The snapshot store <c>akka.persistence.snapshot-store.replicated</c>. It uses the same groups as the journal.</summary>
 public sealed class ReplicatedSnapshotStore : SnapshotStore
 {
     private readonly PluginData _data;

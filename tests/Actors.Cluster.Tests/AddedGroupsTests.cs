@@ -1,10 +1,7 @@
 using Actors.Carts;
-using Actors.Hosting;
-using Actors.Hosting.Http;
 using Actors.Persistence;
 using Akka.Actor;
 using Akka.Hosting;
-using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -49,17 +46,12 @@ public sealed class AddedGroupsTests : IDisposable
     private async Task<IHost> StartAsync(string cluster, int port, int httpPort)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Services.AddAkka(cluster, akka => akka
-            .AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }", HoconAddMode.Prepend)
-            .WithRemoting("127.0.0.1", port)
-            .WithReplicationApi(httpPort)
-            .WithReplication(options =>
-            {
-                (options.Cluster, options.Node, options.DataDirectory) = (cluster, "n1", _scratch.File(cluster));
-                options.Nodes["n1"] = $"127.0.0.1:{port}";
-            })
-            .WithReplicatedPersistence()
-            .WithReplicatedLease());
+        var settings = $$"""
+            akka { loglevel = OFF, stdout-loglevel = OFF }
+            actors { cluster = {{cluster}}, node = n1, data-directory = "{{_scratch.File(cluster)}}", nodes.n1 = "127.0.0.1:{{port}}" }
+            actors { http.port = {{httpPort}}, insecure = on }
+            """;
+        builder.Services.AddAkka(cluster, akka => akka.AddHocon(settings, HoconAddMode.Prepend).WithReplicatedLease()).AddNode();
         var host = builder.Build();
         await host.StartAsync();
         return host;

@@ -22,7 +22,7 @@ public sealed class ClientTests(ITestOutputHelper output)
         await RealCluster.WithAsync(output, async _ =>
         {
             using var client = new LoggedProcess(
-                ["ip", "netns", "exec", network.Namespace(Client), .. ClientProgram.CommandLine(Network.Address(Client), Enumerable.Range(1, Nodes).Select(n => $"n{n}={Network.Address(n)}:4051"))],
+                ["ip", "netns", "exec", network.Namespace(Client), .. ClientProgram.CommandLine(Enumerable.Range(1, Nodes).Select(n => $"{Network.Address(n)}:4051"))],
                 scratch.File("client.log"),
                 scratch.File("."));
             client.Start();

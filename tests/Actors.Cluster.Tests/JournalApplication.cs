@@ -37,6 +37,7 @@ public sealed class JournalApplication : IAsyncLifetime, IDisposable
         Reader = await NewTokenAsync("reader", "--right", "read", "--group", "persistence");
         var hocon = $$"""
             akka.loglevel = OFF
+            actors { cluster = shop, node = n1, data-directory = "{{_folder.File("n1")}}", nodes.n1 = cluster }
             akka.persistence.journal.replicated {
               groups = 2
               event-adapters.tags = "{{typeof(Tagger).AssemblyQualifiedName}}"
@@ -49,14 +50,8 @@ public sealed class JournalApplication : IAsyncLifetime, IDisposable
         builder.Services.AddAkka("shop", akka => akka
             .AddHocon(hocon, HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", 0)
-            .WithClustering()
-            .WithReplication(options =>
-            {
-                (options.Cluster, options.Node, options.DataDirectory) = ("shop", "n1", _folder.File("n1"));
-                options.Nodes["n1"] = ReplicationOptions.FromCluster;
-                options.AddGroup("prices", () => new Replication.KeyValue.KeyValueMachine());
-            })
-            .WithReplicatedPersistence());
+            .WithClustering());
+        builder.Services.AddNode(actors => actors.AddGroup<Replication.KeyValue.KeyValueMachine>("prices"));
         builder.Services.AddReplicationApi(api => api.TokensFile = _folder.File("tokens"));
         _app = builder.Build();
         _app.MapReplication("/actors");

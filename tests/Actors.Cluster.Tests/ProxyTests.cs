@@ -3,6 +3,7 @@ using System.Net.ServerSentEvents;
 using Actors.Hosting;
 using Actors.Hosting.Http;
 using Akka.Configuration;
+using Akka.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging;
 using Microsoft.Playwright;
@@ -68,10 +69,12 @@ public sealed class ProxyTests(ITestOutputHelper output) : IDisposable
         var token = (await NodeProgram.RunAsync(_scratch.Path, "token", "new", tokens, "ann", "--right", "write").SucceedsAsync()).Output;
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.Services.AddReplicationApi(options => options.TokensFile = tokens).AddReplicatedNode(ConfigurationFactory.ParseString($$"""
+        var settings = $$"""
             actors { cluster = shop, node = n1, data-directory = "{{_scratch.File("n1")}}", nodes.n1 = "127.0.0.1:{{ports[0]}}" }
             actors.groups.default.commit = all
-            """));
+            """;
+        builder.Services.AddAkka("shop", akka => akka.AddHocon(settings, HoconAddMode.Prepend)).AddNode();
+        builder.Services.AddReplicationApi(options => options.TokensFile = tokens);
         await using var app = builder.Build();
         app.Urls.Add($"http://127.0.0.1:{ports[1]}");
         app.MapReplication("/actors");

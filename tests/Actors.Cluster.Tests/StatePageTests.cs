@@ -73,17 +73,13 @@ public sealed class StatePageTests(ITestOutputHelper output)
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Services.AddReplicationApi(api => api.AllowUnauthenticated = true).AddAkka("shop", akka => akka
-            .AddHocon("akka.loglevel = OFF", HoconAddMode.Prepend)
-            .WithRemoting("127.0.0.1", port)
-            .WithReplication(options =>
-            {
-                (options.Cluster, options.Node, options.DataDirectory) = ("shop", "n1", folder.File("n1"));
-                options.Nodes["n1"] = $"127.0.0.1:{port}";
-                options.AddKeyspace("customers", () => new Customer());
-                options.AddGroup("desk", () => new Customer());
-                options.AddGroup("prices", () => new KeyValueMachine());
-            }));
+        var settings = $$"""
+            akka.loglevel = OFF
+            actors { cluster = shop, node = n1, data-directory = "{{folder.File("n1")}}", nodes.n1 = "127.0.0.1:{{port}}" }
+            """;
+        builder.Services.AddReplicationApi(api => api.AllowUnauthenticated = true);
+        builder.Services.AddAkka("shop", akka => akka.AddHocon(settings, HoconAddMode.Prepend))
+            .AddNode(actors => actors.AddKeyspace<Customer>("customers").AddGroup<Customer>("desk").AddGroup<KeyValueMachine>("prices"));
         var app = builder.Build();
         app.MapReplication("/actors");
         await app.StartAsync();

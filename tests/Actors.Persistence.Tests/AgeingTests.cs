@@ -104,7 +104,7 @@ public sealed class AgeingTests(ITestOutputHelper output) : IDisposable
         subject.AddTo(options);
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddAkka("test", akka => subject.AddTo(
-            akka.AddHocon("akka.loglevel = ERROR", HoconAddMode.Prepend).WithRemoting("127.0.0.1", port).WithReplication(options)));
+            akka.AddHocon("akka.loglevel = ERROR", HoconAddMode.Prepend).WithRemoting("127.0.0.1", port).WithNodePart(options)));
         return builder.Build();
     }
 }

@@ -36,7 +36,7 @@ public sealed class AkkaInternalsTests
     {
         const string NoTicks = "akka.cluster.leader-actions-interval = 1 h";
         var extractor = HashCodeMessageExtractor.Create(2, _ => "1");
-        await using var fixture = await JournalFixture.StartAsync(akka => akka.AddHocon(NoTicks, HoconAddMode.Prepend)
+        await using var fixture = await MemoryApp.StartAsync(akka => akka.AddHocon(NoTicks, HoconAddMode.Prepend)
             .WithShardRegion<ShardRegion>("echoes", _ => Props.Create<FastFailoverTests.Echo>(), extractor, new ShardOptions()));
         var system = (ExtendedActorSystem)fixture.System;
         var region = ActorRegistry.For(system).Get<ShardRegion>();

@@ -58,8 +58,8 @@ public sealed class DefaultPluginTests : IDisposable
     [Fact]
     public async Task Events_survive_a_restart_and_the_log_names_the_plugins()
     {
-        await RunAsync(Replicated, system => TellAsync(system, "cart", "tea", "milk"));
-        await RunAsync(Replicated, async system =>
+        await RunAsync(FallBack, system => TellAsync(system, "cart", "tea", "milk"));
+        await RunAsync(FallBack, async system =>
         {
             Assert.Equal("tea milk rice", await TellAsync(system, "cart", "rice"));
             Assert.False(DefaultPlugins.MayHaveOrphanedSnapshots(system));
@@ -70,14 +70,14 @@ public sealed class DefaultPluginTests : IDisposable
     [Fact, Gate]
     public async Task Actors_continue_from_local_snapshots_that_have_outlived_a_journal_in_memory_and_these_can_be_imported()
     {
-        await RunAsync(akka => Replicated(akka).WithInMemoryJournal().AddHocon($"{Store}.plugin = {Store}.local", HoconAddMode.Prepend),
+        await RunAsync(akka => FallBack(akka).WithInMemoryJournal().AddHocon($"{Store}.plugin = {Store}.local", HoconAddMode.Prepend),
             async system =>
             {
                 await TellAsync(system, "busy", "tea", "milk", Notes.Save);
                 await TellAsync(system, "idle", "salt", Notes.Save);
                 await LoggedAsync($"Warning: {Journal}.plugin = {Journal}.inmem loses all events");
             });
-        await RunAsync(Replicated, async system =>
+        await RunAsync(FallBack, async system =>
         {
             Assert.Equal("tea milk rice", await TellAsync(system, "busy", "rice"));
             await LoggedAsync($"Warning: {Store}.plugin stays {Store}.local, because {Snapshots} has snapshots");
@@ -89,7 +89,7 @@ public sealed class DefaultPluginTests : IDisposable
             Assert.Equal(new(2, 0, 0), await JournalCopy.CopyAsync(system, ids, local, JournalPlugins.Replicated));
         });
         Directory.Delete(Snapshots, recursive: true);
-        await RunAsync(Replicated, async system =>
+        await RunAsync(FallBack, async system =>
         {
             Assert.Equal("tea milk rice oil", await TellAsync(system, "busy", "oil"));
             Assert.Equal("salt oil", await TellAsync(system, "idle", "oil"));
@@ -102,14 +102,14 @@ public sealed class DefaultPluginTests : IDisposable
         await RunAsync(akka => Configure(akka).WithInMemoryJournal(), system => TellAsync(system, "cart", "tea", Notes.Save));
         await RunAsync(Configure, async system => Assert.Equal("tea rice", await TellAsync(system, "cart", "rice")));
 
-        AkkaConfigurationBuilder Configure(AkkaConfigurationBuilder akka) => Replicated(akka).WithSnapshot(new ReplicatedSnapshotOptions());
+        AkkaConfigurationBuilder Configure(AkkaConfigurationBuilder akka) => FallBack(akka).WithSnapshot(new ReplicatedSnapshotOptions());
     }
 
     [Fact, Gate]
     public async Task Without_the_fallback_the_replicated_store_stays_and_local_snapshots_get_a_warning()
     {
         AddFile("snapshot-cart-1-1");
-        await RunAsync(akka => akka.AddHocon(Own, HoconAddMode.Prepend).WithReplicatedPersistence(), system =>
+        await RunAsync(akka => akka.AddHocon(Own, HoconAddMode.Prepend), system =>
         {
             Assert.Equal($"{Store}.replicated", system.Settings.Config.GetString($"{Store}.plugin"));
             return LoggedAsync($"Warning: {Snapshots} has snapshots that the replicated snapshot store does not read");
@@ -136,27 +136,13 @@ public sealed class DefaultPluginTests : IDisposable
             Assert.Equal("tea milk oil", await TellAsync(system, "cut", "oil"));
         });
 
-        AkkaConfigurationBuilder Ignoring(AkkaConfigurationBuilder akka) =>
-            akka.AddHocon(Own, HoconAddMode.Prepend).WithReplicatedPersistence();
-    }
-
-    [Theory, Gate]
-    [InlineData(true, $"{Journal}.plugin was replaced by Akka's default")]
-    [InlineData(false, $"{Store}.local.dir is set too late")]
-    public async Task Later_HOCON_that_would_lose_data_is_refused(bool areDefaultsLate, string line)
-    {
-        AddFile("snapshot-cart-1-1");
-        var (early, late) = areDefaultsLate ? (Own, AkkaDefaults) : (AkkaDefaults, Own);
-        var refusal = await Assert.ThrowsAsync<ConfigurationException>(() => RunAsync(
-            akka => akka.AddHocon(early, HoconAddMode.Prepend).WithReplicatedPersistence().AddHocon(late, HoconAddMode.Prepend),
-            _ => Task.CompletedTask));
-        Assert.StartsWith(line, refusal.Message, StringComparison.Ordinal);
+        AkkaConfigurationBuilder Ignoring(AkkaConfigurationBuilder akka) => akka.AddHocon(Own, HoconAddMode.Prepend);
     }
 
     private static JournalPlugins PluginsOf(Func<AkkaConfigurationBuilder, AkkaConfigurationBuilder> before)
     {
         var builder = new AkkaConfigurationBuilder(new ServiceCollection(), "test").AddHocon("c = 1", HoconAddMode.Append);
-        var config = before(builder).WithReplicatedPersistence().Configuration.Value;
+        var config = before(builder).WithJournalPart().Configuration.Value;
         return new(config.GetString($"{Journal}.plugin"), config.GetString($"{Store}.plugin"));
     }
 
@@ -171,8 +157,6 @@ public sealed class DefaultPluginTests : IDisposable
     private AkkaConfigurationBuilder FallBack(AkkaConfigurationBuilder akka) =>
         akka.AddHocon(Own.WithFallback(AkkaDefaults), HoconAddMode.Prepend);
 
-    private AkkaConfigurationBuilder Replicated(AkkaConfigurationBuilder akka) => FallBack(akka).WithReplicatedPersistence();
-
     private void AddFile(string name) => File.WriteAllText(Path.Combine(Directory.CreateDirectory(Snapshots).FullName, name), "");
 
     private Task LoggedAsync(string start) =>
@@ -182,9 +166,9 @@ public sealed class DefaultPluginTests : IDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
         builder.Services.AddSingleton<ILoggerProvider>(_ => new LogLines(_log));
-        builder.Services.AddReplication().AddAkka("shop", (akka, services) => configure(akka
-            .WithHostLogging(services.GetRequiredService<ILoggerFactory>())
-            .WithDevelopmentNode(options => options.DataDirectory = Path.Combine(_folder, "node"))));
+        builder.Services.AddAkka("shop", (akka, services) => configure(akka.WithHostLogging(services.GetRequiredService<ILoggerFactory>())))
+            .AddReplication(builder.Configuration, app =>
+                app.KeepAkkasWays().ConfigureNode(options => options.DataDirectory = Path.Combine(_folder, "node")).Dashboard = false);
         using var host = builder.Build();
         try
         {

@@ -12,7 +12,7 @@ using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using static Actors.Persistence.Tests.JournalFixtureTests;
+using static Actors.Persistence.Tests.PluginOptionsTests;
 using AkkaCluster = Akka.Cluster.Cluster;
 
 namespace Actors.Persistence.Tests;
@@ -30,8 +30,12 @@ public sealed class DevelopmentNodeTests : IDisposable
         {
             var port = Ports.Free();
             var shards = new ShardOptions { RememberEntities = true };
-            using var host = HostOf(akka => AddShop(
-                akka.WithDevelopmentNode(AddMaps).WithReplicatedPersistence().WithReplicationApi(port), shards));
+            using var host = NodeOf(app =>
+            {
+                app.Dashboard = true;
+                AddShop(app.AddGroup<KeyValueMachine>("stock").AddKeyspace<KeyValueMachine>("orders"), shards);
+                app.ConfigureAkka(akka => akka.AddHocon($"actors.http.port = {port}", HoconAddMode.Prepend));
+            });
             await host.StartAsync();
             var system = host.Services.GetRequiredService<ActorSystem>();
             Assert.Equal(items, await AddAsync(ActorRegistry.For(system).Get<Cart>(), "tea"));
@@ -46,21 +50,13 @@ public sealed class DevelopmentNodeTests : IDisposable
             Assert.All(Warnings.Of(system, source => !WarnsOfDelays(source)), Assert.Fail);
             await host.StopAsync();
         }
-
-        void AddMaps(ReplicationOptions options)
-        {
-            InFolder(options);
-            options.AddGroup("stock", () => new KeyValueMachine());
-            options.AddKeyspace("orders", () => new KeyValueMachine());
-        }
     }
 
     [Fact, Gate]
     public async Task It_stands_in_for_all_regions()
     {
-        using var host = HostOf(akka => akka.WithDevelopmentNode(options =>
+        using var host = NodeOf(app => app.ConfigureNode(options =>
         {
-            InFolder(options);
             options.AddKeyspace("eu", () => new KeyValueMachine(), keyspace => keyspace with { HomeRegion = "eu" });
             options.AddKeyspace("key", () => new KeyValueMachine(), keyspace => keyspace with { HasHomes = true });
             options.AddKeyspace("all", () => new KeyValueMachine(), keyspace => keyspace with { SurvivesRegion = true });
@@ -84,7 +80,7 @@ public sealed class DevelopmentNodeTests : IDisposable
     {
         var options = new ReplicationOptions { Cluster = "shop", Node = "n1", DataDirectory = _folder, InitialNodes = ["n1"] };
         options.AddKeyspace("orders", () => new KeyValueMachine(), keyspace => keyspace with { Copies = 3 });
-        using var host = HostOf(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering().WithReplication(options));
+        using var host = HostOf(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering().WithNodePart(options));
         await host.StartAsync();
         var system = host.Services.GetRequiredService<ActorSystem>();
 
@@ -100,11 +96,11 @@ public sealed class DevelopmentNodeTests : IDisposable
     [InlineData("Production")]
     [InlineData("Staging")]
     public Task Another_environment_is_refused_before_a_file_is_written(string environment) =>
-        RefusedAsync($"is refused in the environment '{environment}'", akka => akka.WithDevelopmentNode(InFolder), environment);
+        RefusedAsync($"is refused in the environment '{environment}'", _ => { }, environment);
 
     [Fact]
     public Task Options_that_name_nodes_are_refused() =>
-        RefusedAsync("remove Nodes, Seeds and InitialNodes", akka => akka.WithDevelopmentNode(options => options.InitialNodes = ["n1"]));
+        RefusedAsync("remove Nodes, Seeds and InitialNodes", app => app.ConfigureNode(options => options.InitialNodes = ["n1"]));
 
     [Fact, Gate]
     public async Task Another_seed_node_is_refused()
@@ -112,7 +108,7 @@ public sealed class DevelopmentNodeTests : IDisposable
         using var other = HostOf(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering());
         await other.StartAsync();
         var seed = $"{ClusterOf(other).SelfAddress}";
-        await RefusedAsync($"names {seed}", akka => akka.WithDevelopmentNode(InFolder).WithClustering(new() { SeedNodes = [seed] }));
+        await RefusedAsync($"names {seed}", app => app.ConfigureAkka(akka => akka.WithClustering(new() { SeedNodes = [seed] })));
         await other.StopAsync();
     }
 
@@ -136,7 +132,7 @@ public sealed class DevelopmentNodeTests : IDisposable
     {
         using var front = HostOf(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering()
             .WithShardRegionProxy<Cart>("carts", roleName: null!, new Cart.Extractor()));
-        using var host = HostOf(akka => AddShop(akka.WithDevelopmentNode(InFolder).WithReplicatedPersistence(), new ShardOptions()));
+        using var host = NodeOf(app => AddShop(app, new ShardOptions()));
         await Task.WhenAll(front.StartAsync(), host.StartAsync());
 
         await ClusterOf(front).JoinAsync(ClusterOf(host).SelfAddress).WaitAsync(Patience);
@@ -152,13 +148,13 @@ public sealed class DevelopmentNodeTests : IDisposable
     [InlineData(true)]
     public async Task A_second_node_stops_the_application_although_it_has_no_role(bool hasBootstrap)
     {
-        using var other = HostOf(akka => akka.WithRemoting("127.0.0.1", 0).WithReplication(options =>
+        using var other = HostOf(akka => akka.WithRemoting("127.0.0.1", 0).WithNodePart(options =>
         {
             (options.Cluster, options.Node, options.InitialNodes) = ("shop", "n1", ["n1"]);
             options.DataDirectory = Path.Combine(_folder, "other");
         }).WithClustering());
         var bootstrap = hasBootstrap ? "akka.management.cluster.bootstrap.new-cluster-enabled = on" : "unused = on";
-        using var host = HostOf(akka => akka.WithDevelopmentNode(InFolder).AddHocon(bootstrap, HoconAddMode.Append));
+        using var host = NodeOf(app => app.ConfigureAkka(akka => akka.AddHocon(bootstrap, HoconAddMode.Append)));
         await Task.WhenAll(other.StartAsync(), host.StartAsync());
         var (first, second) = hasBootstrap ? (ClusterOf(other), ClusterOf(host)) : (ClusterOf(host), ClusterOf(other));
         await first.JoinAsync(first.SelfAddress).WaitAsync(Patience);
@@ -175,7 +171,7 @@ public sealed class DevelopmentNodeTests : IDisposable
     public async Task A_host_that_Akka_refuses_to_start_releases_its_data_folder()
     {
         var options = new ReplicationOptions { Cluster = "shop", Node = "n1", DataDirectory = _folder, InitialNodes = ["n1"] };
-        using (var host = HostOf(akka => akka.WithReplication(options).AddHocon("akka.loglevel = LOUD", HoconAddMode.Prepend)))
+        using (var host = HostOf(akka => akka.WithNodePart(options).AddHocon("akka.loglevel = LOUD", HoconAddMode.Prepend)))
         {
             Assert.Contains("LOUD", $"{await Record.ExceptionAsync(() => host.StartAsync())}");
             Assert.Throws<DataFolderException>(() => NodeStore.Open(options.Validated()));
@@ -190,18 +186,28 @@ public sealed class DevelopmentNodeTests : IDisposable
 
     private static AkkaCluster ClusterOf(IHost host) => AkkaCluster.Get(host.Services.GetRequiredService<ActorSystem>());
 
-    private static IHost HostOf(Action<AkkaConfigurationBuilder> configure, string environment = "Development")
+    private static IHost HostOf(Action<AkkaConfigurationBuilder> configure)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = environment });
-        builder.Services.AddAkka("Shop", akka => configure(akka.AddHocon(Warnings.Settings, HoconAddMode.Prepend))).AddReplication();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddAkka("Shop", akka => configure(akka.AddHocon(Warnings.Settings, HoconAddMode.Prepend))).AddNodeServices();
         return builder.Build();
     }
 
-    private void InFolder(ReplicationOptions options) => options.DataDirectory = Path.Combine(_folder, "dev");
-
-    private async Task RefusedAsync(string why, Action<AkkaConfigurationBuilder> configure, string environment = "Development")
+    private IHost NodeOf(Action<ActorsBuilder> declare, string environment = "Development")
     {
-        using var host = HostOf(configure, environment);
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = environment });
+        builder.Services.AddAkka("Shop", akka => akka.AddHocon(Warnings.Settings, HoconAddMode.Prepend));
+        builder.Services.AddReplication(builder.Configuration, app =>
+        {
+            app.Dashboard = false;
+            declare(app.KeepAkkasWays().ConfigureNode(options => options.DataDirectory = Path.Combine(_folder, "dev")));
+        });
+        return builder.Build();
+    }
+
+    private async Task RefusedAsync(string why, Action<ActorsBuilder> declare, string environment = "Development")
+    {
+        using var host = NodeOf(declare, environment);
         Assert.Contains(why, (await Assert.ThrowsAsync<ConfigurationException>(() => host.StartAsync())).Message);
         Assert.Empty(Directory.GetFileSystemEntries(_folder));
     }

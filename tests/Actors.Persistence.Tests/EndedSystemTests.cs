@@ -127,7 +127,7 @@ public sealed class EndedSystemTests : JournalNode
             options.AddKeyspace("orders", () => new KeyValueMachine(), keyspace => keyspace with { Shards = 2 });
             options.AddBroadcast("news");
         };
-        More = akka => akka.WithProjection<EventCounter>("counts", Projections.Source.All);
+        More = akka => akka.WithProjectionPart<EventCounter>("counts", Projections.Source.All);
         return StartAsync();
     }
 

@@ -27,19 +27,17 @@ public sealed class HostedDefaultsTests : IDisposable
     [InlineData("links")]
     public async Task Akka_leaves_the_signal_to_the_host(string kind)
     {
-        await using var app = Build(akka => Add(akka, kind));
+        await using var app = Build(kind);
 
         Assert.False(SystemOf(app).Settings.Config.GetBoolean(Hook, true));
     }
 
     [Theory, Gate]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_application_can_keep_the_shutdown_hook(bool isSetFirst)
+    [InlineData(HoconAddMode.Append)]
+    [InlineData(HoconAddMode.Prepend)]
+    public async Task The_application_can_keep_the_shutdown_hook(HoconAddMode mode)
     {
-        await using var app = Build(akka => _ = isSetFirst
-            ? Add(akka.AddHocon($"{Hook} = on", HoconAddMode.Append), "node")
-            : Add(akka, "node").AddHocon($"{Hook} = on", HoconAddMode.Prepend));
+        await using var app = Build("node", akka => akka.AddHocon($"{Hook} = on", mode));
 
         Assert.True(SystemOf(app).Settings.Config.GetBoolean(Hook));
     }
@@ -47,7 +45,7 @@ public sealed class HostedDefaultsTests : IDisposable
     [Fact, Gate]
     public async Task The_web_server_has_stopped_when_Akka_begins_to_stop()
     {
-        await using var app = Build(akka => Add(akka, "development"));
+        await using var app = Build("development");
         app.Urls.Add("http://127.0.0.1:0");
         app.MapGet("/", () => "open");
         await app.StartAsync();
@@ -70,7 +68,7 @@ public sealed class HostedDefaultsTests : IDisposable
     [InlineData("client")]
     public async Task A_node_can_read_the_messages_of_its_peers_before_replication_has_started(string kind)
     {
-        await using var app = Build(akka => Add(akka, kind));
+        await using var app = Build(kind);
         var system = SystemOf(app);
         var (peer, question) = (new KeeperSerializer(system), new PortQuestion(7));
 
@@ -81,35 +79,36 @@ public sealed class HostedDefaultsTests : IDisposable
     [Fact]
     public async Task A_node_warns_that_the_resolver_may_end_the_quorum_of_the_journal()
     {
-        await using var app = Build(akka => Add(akka, "node").WithReplicatedPersistence().WithReplicatedLease());
+        await using var app = Build("node", akka => akka.WithReplicatedLease());
         app.Urls.Add("http://127.0.0.1:0");
         await app.StartAsync();
 
         var advice = Warnings.Of(SystemOf(app)).Where(line => line.Contains("split brain resolver"));
         await Eventually.TrueAsync("the node warns", advice.Any);
-        Assert.Contains("persistence, leases. Fast failover (FastFailover = true, or WithFastFailover())", Assert.Single(advice));
+        Assert.Contains("persistence, leases. Fast failover (FastFailover = true)", Assert.Single(advice));
         await app.StopAsync();
     }
 
     private static ExtendedActorSystem SystemOf(WebApplication app) => (ExtendedActorSystem)app.Services.GetRequiredService<ActorSystem>();
 
-    private static WebApplication Build(Action<AkkaConfigurationBuilder> configure)
+    private WebApplication Build(string kind, Action<AkkaConfigurationBuilder>? configure = null)
     {
-        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = Environments.Development });
+        string[] client = ["Actors:Cluster=shop", "Actors:InitialNodes:0=n1"];
+        string[] folder = [$"Actors:DataDirectory={_folder}"];
+        var settings = kind switch { "client" => client, "node" => [.. client, .. folder, "Actors:Node=n1"], _ => folder };
+        var builder = WebApplication.CreateSlimBuilder(["--environment=Development", .. settings]);
         builder.Logging.ClearProviders();
-        builder.Services.AddReplication().AddAkka("shop", akka => configure(akka.AddHocon(Warnings.Settings, HoconAddMode.Prepend)));
-        var app = builder.Build();
-        _ = app.Services.GetRequiredService<SetupCloser>();     // frees the folder of a host that never starts
-        return app;
+        builder.Services.AddAkka("shop", akka =>
+        {
+            akka.AddHocon(Warnings.Settings, HoconAddMode.Prepend);
+            if (kind is "links")
+                akka.WithReliableLinks(_ => { });
+            else if (kind is not "development")
+                akka.WithRemoting("127.0.0.1", kind is "node" ? Ports.Free() : 0).WithClustering();
+            configure?.Invoke(akka);
+        });
+        if (kind is not "links")
+            builder.Services.AddReplication(builder.Configuration, app => app.KeepAkkasWays().Dashboard = false);
+        return builder.Build();
     }
-
-    private AkkaConfigurationBuilder Add(AkkaConfigurationBuilder akka, string kind) => kind switch
-    {
-        "development" => akka.WithDevelopmentNode(options => options.DataDirectory = _folder),
-        "links" => akka.WithReliableLinks(_ => { }),
-        "client" => akka.WithRemoting("127.0.0.1", 0).WithClustering()
-            .WithReplication(new ReplicationOptions { Cluster = "shop", InitialNodes = ["n1"] }),
-        _ => akka.WithRemoting("127.0.0.1", Ports.Free()).WithClustering()
-            .WithReplication(new ReplicationOptions { Cluster = "shop", Node = "n1", DataDirectory = _folder, InitialNodes = ["n1"] }),
-    };
 }

@@ -81,17 +81,21 @@ public abstract class JournalNode : IAsyncLifetime
             .AddHocon(hocon, HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", 0)
             .WithClustering()
-            .WithReplication(options =>
+            .WithNodePart(options =>
             {
                 (options.Cluster, options.Node, options.DataDirectory) = ("test", "n1", Path.Combine(_folder, data));
                 (options.Nodes["n1"], options.RestoreFrom) = (ReplicationOptions.FromCluster, RestoreFrom);
                 Options(options);
             })
-            .WithReplicatedPersistence(group)
+            .WithJournalPart(group)
             .AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append)));
         _host = builder.Build();
         await _host.StartAsync();
     }
+
+    /// <summary>The group of the last projection with this class.</summary>
+    protected IReplicatedGroup GroupOf<TMachine>() =>
+        FeatureGroup.AllOf(Sys).Last(group => group.Machine == typeof(TMachine)).Connect(Sys);
 
     /// <summary>Writes events such as "cart 7", also after a gap.</summary>
     protected Task WriteAsync(JournalPlugins plugins, string id, int first, int count, string? text = null) => Client(plugins)

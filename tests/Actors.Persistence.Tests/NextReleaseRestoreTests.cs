@@ -8,7 +8,7 @@ using Actors.Typed;
 using Akka.Hosting;
 using Akka.Persistence.Query;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using static Actors.Persistence.Tests.JournalFixtureTests;
+using static Actors.Persistence.Tests.PluginOptionsTests;
 
 namespace Actors.Persistence.Tests;
 
@@ -23,7 +23,7 @@ public sealed class NextReleaseRestoreTests : ProjectionNode
     public async Task A_projection_that_the_code_no_longer_has_is_left_out(bool isReplaced)
     {
         await BackUpAsync();
-        More = akka => _ = isReplaced ? akka.WithProjection<ItemCount>("next", Source.All) : akka;
+        More = akka => _ = isReplaced ? akka.WithProjectionPart<ItemCount>("next", Source.All) : akka;
 
         await StartAsync(data: "new");
 
@@ -37,7 +37,8 @@ public sealed class NextReleaseRestoreTests : ProjectionNode
     public async Task A_projection_that_starts_late_is_restored()
     {
         await BackUpAsync(before: () => Model(Name).SubmitAsync("add"));
-        More = akka => akka.WithActors((system, _) => MissedAsync(system.GetClusterAdmin())).WithProjection<ItemCount>(Name, Source.All);
+        More = akka => akka.WithActors((system, _) => MissedAsync(system.GetClusterAdmin()))
+            .WithProjectionPart<ItemCount>(Name, Source.All);
 
         await StartAsync(data: "new");
 
@@ -52,7 +53,7 @@ public sealed class NextReleaseRestoreTests : ProjectionNode
     public async Task A_renamed_journal_is_refused_until_it_is_mapped_and_a_projection_cannot_be_mapped()
     {
         await BackUpAsync();
-        More = akka => akka.WithProjection<ItemCount>("next", Source.All);
+        More = akka => akka.WithProjectionPart<ItemCount>("next", Source.All);
         await StartAsync(settings: "akka.persistence.journal.replicated.group = events", data: "new");
         var admin = Sys.GetClusterAdmin();
         await Eventually.TrueAsync("the advice shows", () => admin.BackupStatus.AwaitedRestore.Contains("restore-map { \"persistence\""));
@@ -109,7 +110,7 @@ public sealed class NextReleaseRestoreTests : ProjectionNode
 
     private async Task BackUpAsync(int groups = 1, Func<Task>? before = null)
     {
-        More = akka => akka.WithProjection<ItemCount>(Name, Source.All);
+        More = akka => akka.WithProjectionPart<ItemCount>(Name, Source.All);
         await StartAsync(groups);
         await WriteAsync("a", 1, 3);
         await CountedAsync(Name, 3);

@@ -30,12 +30,12 @@ public sealed class Node : IAsyncLifetime, ICollectionFixture<Node>
             .AddHocon("akka { loglevel = ERROR, coordination.lease.replicated { heartbeat-timeout = 2 s, heartbeat-interval = 200 ms } }", HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", port)
             .WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://test@127.0.0.1:{port}"], SplitBrainResolver = new LeaseMajorityOption { LeaseImplementation = lease } })
-            .WithReplication(options =>
+            .WithNodePart(options =>
             {
                 (options.Cluster, options.Node, options.DataDirectory) = ("test", "n1", _folder);
                 options.Nodes["n1"] = $"127.0.0.1:{port}";
             })
-            .WithReplicatedPersistence()
+            .WithJournalPart()
             .WithReplicatedLease()
             .WithSingleton<Echo>("echo", Props.Create<Echo>(), new ClusterSingletonOptions { LeaseImplementation = lease })
             .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), new Cart.Extractor(), new ShardOptions { RememberEntities = true, LeaseImplementation = lease }));

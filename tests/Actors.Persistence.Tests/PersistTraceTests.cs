@@ -63,7 +63,7 @@ public sealed class PersistTraceTests : ProjectionNode
     [Fact, Gate]
     public async Task The_own_work_of_projections_makes_no_spans()
     {
-        More = akka => akka.WithProjection<EventCounter>(Name, Source.All, new() { Slices = 2 });
+        More = akka => akka.WithProjectionPart<EventCounter>(Name, Source.All, new() { Slices = 2 });
         await StartAsync(settings: "akka.persistence.journal.replicated.keep-deleted-events = 1 s");
         await WriteTenAsync(1, 2);
         await Task.WhenAll(Enumerable.Range(0, 10).Select(id => Sys.WaitForProjectionAsync(Name, $"{id}", Limit)));

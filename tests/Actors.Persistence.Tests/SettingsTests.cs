@@ -26,7 +26,7 @@ public sealed class SettingsTests
     [Fact]
     public void A_lease_alone_changes_no_journal() => Assert.False(Builder("").WithReplicatedLease().Configuration.Value.HasPath(Plugin));
 
-    private static string Configured(string own, string setting) => Builder(own).WithReplicatedPersistence().Configuration.Value.GetString(setting);
+    private static string Configured(string own, string setting) => Builder(own).WithJournalPart().Configuration.Value.GetString(setting);
 
     private static AkkaConfigurationBuilder Builder(string own) => new AkkaConfigurationBuilder(new ServiceCollection(), "test").AddHocon(own, HoconAddMode.Prepend).WithClustering();
 }

@@ -69,8 +69,8 @@ public sealed class SharedClusterTests : IDisposable
             .AddHocon("akka { loglevel = ERROR, cluster.split-brain-resolver.keep-majority.role = actors-node }", HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", hasDisk ? _port : 0)
             .WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://shop@127.0.0.1:{_port}"], Roles = roles })
-            .WithReplication(options)
-            .WithReplicatedPersistence()
+            .WithNodePart(options)
+            .WithJournalPart()
             .WithReplicatedLease()));
         var host = builder.Build();
         await host.StartAsync();

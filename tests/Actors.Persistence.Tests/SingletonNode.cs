@@ -33,7 +33,7 @@ internal static class SingletonNode
         builder.Services.AddAkka("shop", akka => akka
             .WithRemoting(Network.Address(node), 4051)
             .WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://shop@{Network.Address(1)}:4051"], MinimumNumberOfMembers = 3 })
-            .WithReplication(options =>
+            .WithNodePart(options =>
             {
                 (options.Cluster, options.Node, options.DataDirectory, options.Insecure) = ("shop", $"n{node}", Path.Combine(folder, $"n{node}"), true);
                 for (var each = 1; each <= 3; each++)

@@ -88,6 +88,7 @@ public sealed partial class SnippetTests
         + "Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
     [InlineData("docs/develop/personal-data.md", "Microsoft.AspNetCore.Builder")]
     [InlineData("docs/develop/projections.md", ForProjections, Given + GivenOrder)]
+    [InlineData("docs/develop/requests.md", "Akka.Persistence")]
     [InlineData("docs/develop/simulator.md", "Actors.Simulator Actors.TestKit Xunit")]
     [InlineData(
         "docs/develop/state-machines.md", "Actors.Replication.Operations Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Xunit")]
@@ -99,7 +100,6 @@ public sealed partial class SnippetTests
     [InlineData("docs/messaging/broadcast.md", "Actors.Broadcast Actors.Delivery Actors.Hosting.Http")]
     [InlineData("docs/messaging/byzantine-faults.md", "Actors.Broadcast")]
     [InlineData("docs/messaging/reliable-links.md", "Actors.Broadcast Actors.Delivery Actors.Storage")]
-    [InlineData("docs/develop/older-calls.md", "Actors.Hosting.Http Actors.Persistence.Projections Actors.TestKit Akka.Persistence")]
     [InlineData("src/Actors/README.md")]
     [InlineData("src/Actors.Application/README.md")]
     [InlineData("src/Actors.TestKit/README.md", "Actors.TestKit")]

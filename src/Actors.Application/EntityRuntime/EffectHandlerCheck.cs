@@ -58,7 +58,7 @@ internal sealed class EffectHandlerCheck(ActorsBuilder declared) : NodeFeature
         });
     }
 
-    private List<string> MachinesWithoutHandler(ReplicationExtension host)
+    private static List<string> MachinesWithoutHandler(ReplicationExtension host)
     {
         var groups = host.Settings.Groups.Concat(host.FeatureGroups).Select(group => (Name: group.Id.Value, Create: group.StateMachine));
         var keyspaces = host.Settings.Keyspaces.Select(keyspace => (keyspace.Name, Create: keyspace.StateMachine));
@@ -66,15 +66,8 @@ internal sealed class EffectHandlerCheck(ActorsBuilder declared) : NodeFeature
         [
             .. from each in groups.Concat(keyspaces)
                where !host.Node.HasEffectHandler(each.Name)
-               where each.Create() is IEmitsEffects { Contract.Effect: not null } machine && !HasReplicatedActor(machine)
+               where each.Create() is IEmitsEffects { Contract.Effect: not null }
                select each.Name,
         ];
-    }
-
-    /// <summary>Such an actor takes the effects too, and may start at any time.</summary>
-    private bool HasReplicatedActor(IEmitsEffects machine)
-    {
-        var actor = typeof(ReplicatedActor<,,>).MakeGenericType(machine.Contract.Command, machine.ReplyType, machine.Contract.Effect!);
-        return declared.Assemblies.Types.Concat(NamedAssemblies.TypesOf(machine.GetType().Assembly)).Any(type => type.IsSubclassOf(actor));
     }
 }

@@ -128,7 +128,7 @@ internal static class JournalEndpoints
     {
         var journals = IJournalFeature.ViewsOf(request.Get<ActorSystem>());
         var known = journals.Count == 0
-            ? "this node's application does not call WithReplicatedPersistence"
+            ? "only a node in an application has one"
             : $"there are {string.Join(", ", journals.Select(view => view.Groups[0]))}";
         return journals.FirstOrDefault(view => view.Groups[0] == request.GroupName)
             ?? throw new ProblemException(Problem.NoSuchGroup($"there is no journal '{request.GroupName}': {known}"));

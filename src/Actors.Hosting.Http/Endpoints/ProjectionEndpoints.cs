@@ -201,7 +201,7 @@ internal static class ProjectionEndpoints
     private static IEnumerable<IJournalView> JournalsOf(ApiRequest request) =>
         IJournalFeature.ViewsOf(request.Get<ActorSystem>()).Where(journal => journal.Plugins.Count > 0);
 
-    private static KeyNotFoundException NoProjections(string name) => new($"there is no projection '{name}': no node calls WithProjection");
+    private static KeyNotFoundException NoProjections(string name) => new($"there is no projection '{name}': no node calls AddProjection");
 
     private static ProjectionRoster? RosterOf(ApiRequest request) => IHostedNode.Of(request.Get<ActorSystem>()).Projections;
 

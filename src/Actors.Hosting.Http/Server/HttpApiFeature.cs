@@ -50,7 +50,7 @@ internal sealed class HttpApiFeature(int? port, string? host, ReplicationApiOpti
         builder.Logging.SetMinimumLevel(LogLevel.Trace).AddFilter("Microsoft", LogLevel.Warning)
             .AddProvider(new ApplicationLog(application.GetService<ILoggerFactory>()));
         builder.Services.AddSingleton<IHostLifetime, NoSignals>().Configure<HostOptions>(own => own.ShutdownTimeout = StopLimit);
-        builder.Services.AddSingleton(system).AddReplication().AddHealthChecks()
+        builder.Services.AddSingleton(system).AddNodeServices().AddHealthChecks()
             .AddAsyncCheck("ready", () => ReplicationHealth.Ready(system), ["replication", "ready"])
             .AddAsyncCheck("live", () => ReplicationHealth.Live(system), ["replication", "live"]);
         builder.AddHttpApi(node, address.EndPoint, settings.Tls);

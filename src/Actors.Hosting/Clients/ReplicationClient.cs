@@ -1,11 +1,4 @@
-using System.Runtime.CompilerServices;
-using Actors.Clustering;
-using Actors.Membership;
-using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Wire;
-using Akka.Actor;
-using Akka.Event;
 
 namespace Actors.Hosting;
 
@@ -32,74 +25,5 @@ public static class ReplicationClient
         ArgumentNullException.ThrowIfNull(seeds);
         ArgumentNullException.ThrowIfNull(options);
         return ReplicationConnection.OpenAsync(options.SetupFor(seeds), cancellation);
-    }
-
-    /// <summary>Starts a client of one group.</summary>
-    /// <remarks>
-    /// The nodes must be able to reach the address of the actor system. For TLS, give it <see cref="NodeIdentity.ToSetup"/> and
-    /// <see cref="NodeIdentity.ToConfig"/> of a certificate that the nodes trust.
-    /// </remarks>
-    /// <param name="system">An actor system with the name of the cluster, Akka.Remote, and <see cref="ActorsConfig.Default"/> in its configuration.</param>
-    /// <param name="nodes">The nodes of the cluster: name to <c>host:port</c>. The group's members must be among them.</param>
-    /// <param name="group">The group's name.</param>
-    /// <param name="settings">Defaults when null.</param>
-    /// <returns>The group.</returns>
-    /// <exception cref="ArgumentException">A name or an address is not valid, or a setting is out of range.</exception>
-    public static IReplicatedGroup Connect(ActorSystem system, IReadOnlyDictionary<string, string> nodes, string group, ClientSettings? settings = null)
-    {
-        ArgumentNullException.ThrowIfNull(group);
-        return Start(system, nodes, settings).Connect(new GroupId(group));
-    }
-
-    /// <summary>Starts a client of a keyspace.</summary>
-    /// <param name="system">As for <see cref="Connect(ActorSystem, IReadOnlyDictionary{string, string}, string, ClientSettings?)"/>.</param>
-    /// <param name="nodes">All nodes of the cluster: name to <c>host:port</c>.</param>
-    /// <param name="keyspace">The keyspace's name.</param>
-    /// <param name="settings">Defaults when null.</param>
-    /// <exception cref="ArgumentException">A name or an address is not valid, or a setting is out of range.</exception>
-    /// <exception cref="OperationFailedException">The nodes do not answer, or know no such keyspace.</exception>
-    public static async Task<IKeyspace> ConnectToKeyspaceAsync(ActorSystem system, IReadOnlyDictionary<string, string> nodes, string keyspace, ClientSettings? settings = null)
-    {
-        ArgumentNullException.ThrowIfNull(keyspace);
-        return await Start(system, nodes, settings).ConnectToKeyspaceAsync(keyspace).ConfigureAwait(false);
-    }
-
-    /// <inheritdoc cref="ConnectToKeyspaceAsync(ActorSystem, IReadOnlyDictionary{string, string}, string, ClientSettings?)"/>
-    [OverloadResolutionPriority(-1)]
-    public static Task<IKeyspace> ConnectToKeyspaceAsync(
-        ActorSystem system, IReadOnlyDictionary<string, string> nodes, string keyspace, CancellationToken cancellation,
-        ClientSettings? settings = null) =>
-        Cancellable.RunAsync(() => ConnectToKeyspaceAsync(system, nodes, keyspace, settings), cancellation);
-
-    private static DisklessNode Start(ActorSystem system, IReadOnlyDictionary<string, string> nodes, ClientSettings? settings)
-    {
-        ArgumentNullException.ThrowIfNull(system);
-        ArgumentNullException.ThrowIfNull(nodes);
-        var addresses = new SortedDictionary<NodeId, NodeAddress>();
-        foreach (var (name, text) in nodes)
-        {
-            addresses.Add(new NodeId(name), NodeAddress.TryParse(text, out var address, out var error)
-                ? address
-                : throw new ArgumentException($"node {name}: {text} {error}", nameof(nodes)));
-        }
-
-        if (addresses.Count == 0)
-            throw new ArgumentException("a client needs the address of at least one node", nameof(nodes));
-        RefusedPeers.Survive(system);
-        var node = new DisklessNode(
-            new NodeParts
-            {
-                Nodes = [.. addresses.Keys],
-                Peers = new RemotePeers((ExtendedActorSystem)system, addresses),
-                Clock = NodePlatform.Of(system).Clock,
-                Time = SystemEnd.Of(system).Time,
-                Ended = SystemEnd.Of(system).Ended,
-                Random = Random.Shared,
-                ActorOf = (props, _) => system.ActorOf(props),      // a system may have several clients of one group
-                Log = Logging.GetLogger(system, typeof(ReplicationClient)),
-                Client = (settings ?? new ClientSettings()).Validated(),
-            });
-        system.RegisterOnTermination(node.Jobs.Stop);
-        return node;
     }
 }

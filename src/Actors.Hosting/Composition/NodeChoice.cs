@@ -1,3 +1,4 @@
+using Actors.Clustering;
 using Actors.Hosting.Clients;
 using Actors.Hosting.Joining;
 using Akka.Actor;
@@ -42,10 +43,10 @@ internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider
     /// <exception cref="ConfigurationException">A setting is missing or not valid.</exception>
     public NodePlan AddTo(NodePlan plan, Config development)
     {
+        if (plan.Kind is not null)
+            throw new ConfigurationException("the node is added twice: AddEdge adds a node of its own, so give it a host of its own");
         if (services.GetService<InMemoryNode>() is { } test)
             return WithTestNode(plan, test);
-        if (plan.Kind is not null)
-            throw new ConfigurationException("the node is added twice: remove WithDevelopmentNode, WithReplicatedNode or WithReplication");
         plan = plan.On(services.GetService<NodePlatform>() ?? plan.Platform);
         if (IsAlone)
         {
@@ -87,6 +88,13 @@ internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider
 
     private DiskNodeFeature Node(ReplicationOptions options)
     {
+        // A longer list has no metadata group, by which the nodes would form the Akka cluster.
+        if (options.Nodes.Count > RootRules.MaxNodes)
+        {
+            return HasRemoting ? new DiskNodeFeature(options.Validated()) : throw new ConfigurationException(
+                $"actors.nodes names {options.Nodes.Count} nodes: above {RootRules.MaxNodes}, call WithRemoting with this node's address");
+        }
+
         var isListed = options.Nodes.Count > 0 && !options.Nodes.Values.Contains(ReplicationOptions.FromCluster);
         return options.Address.Length == 0 && !isListed && HasRemoting
             ? new DiskNodeFeature(options.Validated())
@@ -104,12 +112,10 @@ internal sealed class NodeChoice(AkkaConfigurationBuilder akka, IServiceProvider
     // A test takes no other settings, so that it never gets the backups or the certificates of production.
     private NodePlan WithTestNode(NodePlan plan, InMemoryNode test)
     {
-        if (plan.Kind is NodeKind.Node or NodeKind.Client)
-            throw new ConfigurationException("AddTestNode replaces no WithReplicatedNode or WithReplication: leave that call out in tests");
         var declared = Declarations.Where(name => Config.HasPath($"actors.{name}"))
             .Select(name => Config.GetValue($"actors.{name}").AtKey(name).Root.AtKey("actors"))
             .Aggregate(Config.Empty, (all, block) => all.WithFallback(block));
-        return plan.On(test.Platform).With(test).With(plan.Kind is null ? SingleNode(declared) : []);
+        return plan.On(test.Platform).With(test).With(SingleNode(declared));
     }
 
     // The setting is a word, or the name of a class that contains it.

@@ -38,7 +38,7 @@ public static class NodeConfiguration
     /// If the value <c>ACTORS_CONFIG</c> names a HOCON file, the section overrides that file. Under <c>actors up</c>, only the file is
     /// read, so that a trial never gets the seeds or the backups of production.
     /// </remarks>
-    /// <returns>The settings for <see cref="ReplicationHosting.WithReplicatedNode"/>. Null without the section and the file.</returns>
+    /// <returns>Null without the section and the file.</returns>
     /// <exception cref="ConfigurationException">The file cannot be read, or a setting is written in two ways.</exception>
     public static Config? GetActorsConfig(this IConfiguration configuration)
     {

@@ -42,7 +42,7 @@ internal sealed class StreamTransport : Transport
         if (!HasDefaultFrames(config))
         {
             throw new ConfigurationException(
-                "with actors.tls or WithBufferedTransport, byte-order and enable-backwards-compatibility must keep Akka's defaults");
+                "with actors.tls or BufferedTransport, byte-order and enable-backwards-compatibility must keep Akka's defaults");
         }
 
         _tls?.Identity?.IsRenewedEverywhere = true;

@@ -74,7 +74,6 @@ internal class EffectFeature : NodeFeature
 
         var services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
         var scopes = services.GetRequiredService<IServiceScopeFactory>();
-        RequireServices(services, system.Settings.Config);      // WithEffectHandler has no planner
         var threads = new HandlerScheduler(int.CreateSaturating((long)Settings.MaxConcurrency + ExtraThreads), ThreadIdleTimeout);
         var calls = (ICalls)Activator.CreateInstance(typeof(Calls<,>).MakeGenericType(effect, command), Handler, scopes, codec, threads)!;
         var worker = StartWorker(system, calls.HandleAsync) ?? throw Wrong("it appears twice: keep one");

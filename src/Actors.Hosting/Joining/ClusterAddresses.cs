@@ -22,7 +22,7 @@ internal sealed class ClusterAddresses(IReadOnlyList<NodeId> nodes, RemotePeers 
         if (settings.NodesFromCluster is [var first, ..] nodes
             && (system.Provider is not IClusterActorRefProvider || (nodes.Contains(settings.Node) && !Cluster.Get(system).SelfRoles.Contains(RoleOf(settings.Node)))))
         {
-            throw new ConfigurationException($"actors.nodes.{first} = {ReplicationOptions.FromCluster} needs Akka.Cluster: call WithClustering(...), and set all roles, before WithReplication(...)");
+            throw new ConfigurationException($"actors.nodes.{first} = {ReplicationOptions.FromCluster} needs Akka.Cluster: call WithClustering(...) in AddAkka(...)");
         }
     }
 

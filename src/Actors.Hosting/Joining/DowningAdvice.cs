@@ -9,7 +9,7 @@ namespace Actors.Hosting;
 internal static class DowningAdvice
 {
     private const string Off = "Replication needs no resolver: without singletons and sharding, set akka.cluster.downing-provider-class = \"\"";
-    private const string Cure = "Fast failover (FastFailover = true, or WithFastFailover()) keeps the side with the journal's quorum";
+    private const string Cure = "Fast failover (FastFailover = true) keeps the side with the journal's quorum";
 
     public static void Log(ExtendedActorSystem system, NodeSettings settings)
     {

@@ -1,5 +1,3 @@
-using System.Reflection;
-using System.Text.Json.Serialization;
 using Actors.Typed.RoundTrips;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -9,7 +7,7 @@ namespace Actors.Hosting.NamedTypes;
 /// <summary>A type with the name under which it is sent and stored.</summary>
 internal sealed record Declaration(string Name, Type Type, NamedTypeOptions Options);
 
-/// <summary>What the calls of <see cref="NamedTypesHosting.WithNamedTypes"/> on one builder have declared.</summary>
+/// <summary>The named types of one actor system.</summary>
 internal sealed class Declarations : Setup
 {
     private readonly List<Declaration> _types = [];
@@ -30,15 +28,6 @@ internal sealed class Declarations : Setup
 
     /// <summary>True when the replicated journal refuses an application's type that only Akka's JSON serializer could store.</summary>
     public bool RequiresNames { get; set; }
-
-    /// <summary>Checks the list of <paramref name="baseType"/>, and returns it.</summary>
-    public static List<(string Name, Type Type)> ListedBy(Type baseType)
-    {
-        var listed = baseType.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false).ToList();
-        if (listed.Count == 0)
-            throw new ConfigurationException($"{baseType} lists no types: give it [JsonDerivedType(typeof(AType), \"a name\")] for each");
-        return listed.ConvertAll(entry => (NameOf(entry, baseType), entry.DerivedType));
-    }
 
     /// <exception cref="ConfigurationException">JSON cannot build a type, or the strict mode has a doubt.</exception>
     public void Add(IEnumerable<(string Name, Type Type)> types, NamedTypeOptions options)
@@ -62,18 +51,6 @@ internal sealed class Declarations : Setup
         if (doubts.FindAll(options.Refuses) is [_, ..] refused)
             throw new ConfigurationException($"named types are strict, and {FindingLog.LineOf(refused.Distinct())}");
         Doubts.AddRange(doubts);
-    }
-
-    private static string NameOf(JsonDerivedTypeAttribute entry, Type baseType)
-    {
-        var type = entry.DerivedType;
-        if (type.IsAbstract || type.ContainsGenericParameters)
-            throw new ConfigurationException($"{baseType} lists {type}, which has no instances: list the types of the values themselves");
-        if (!type.IsAssignableTo(baseType))
-            throw new ConfigurationException($"{baseType} lists {type}, which does not derive from it: add {baseType.Name} to its bases");
-        if (entry.TypeDiscriminator is not string name || string.IsNullOrWhiteSpace(name))
-            throw new ConfigurationException($"{baseType} has no name for {type}: add a text to its [JsonDerivedType]");
-        return name;
     }
 
     private void Add(Declaration added)

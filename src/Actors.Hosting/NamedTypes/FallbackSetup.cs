@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Configuration;
 using Akka.Event;
 using Akka.Hosting;
 using Akka.Serialization;
@@ -30,24 +29,11 @@ internal sealed class FallbackSetup(Declarations declared)
         builder.AddSetup(_setup);
     }
 
-    /// <exception cref="ConfigurationException">A later setup of the application has replaced the former names.</exception>
-    public void RequireFormerNames(ActorSystem system)
-    {
-        if (declared.FormerNames.Count > 0 && IsReplacedIn(system))
-            throw new ConfigurationException("a NewtonSoftJsonSerializerSetup has replaced the former names: add it before WithNamedTypes");
-    }
-
     /// <summary>A log without findings must not look like a trial that has passed.</summary>
     public void WarnOfUntriedValues(ActorSystem system)
     {
         const string Line = "named types: ReadOnly tries only the values of the replicated journal and snapshot store, because {0}";
-        if (!declared.Trial.IsInUse)
-            return;
-        if (IsReplacedIn(system))
-            FindingLog.LogOf(system).Warning(Line, "a NewtonSoftJsonSerializerSetup comes after WithNamedTypes: add it before");
-        else if (system.Serialization.FindSerializerForType(typeof(object)) is not NewtonSoftJsonSerializer)
+        if (declared.Trial.IsInUse && system.Serialization.FindSerializerForType(typeof(object)) is not NewtonSoftJsonSerializer)
             FindingLog.LogOf(system).Warning(Line, "the fallback is not Newtonsoft.Json: run your tests without ReadOnly too");
     }
-
-    private bool IsReplacedIn(ActorSystem system) => system.Settings.Setup.Get<NewtonSoftJsonSerializerSetup>().Value != _setup;
 }

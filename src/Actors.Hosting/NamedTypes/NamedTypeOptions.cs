@@ -4,10 +4,10 @@ using Akka.Configuration;
 
 namespace Actors.Hosting;
 
-/// <summary>The options of one call of <see cref="NamedTypesHosting.WithNamedTypes"/>.</summary>
+/// <summary>How the types with a <c>[Name]</c> are written. <c>ConfigureNamedTypes</c> changes it.</summary>
 public sealed class NamedTypeOptions
 {
-    /// <summary>True when this node reads the declared names, and still writes as it would without the call.</summary>
+    /// <summary>True when this node reads the declared names, and still writes as it would without them.</summary>
     /// <remarks>
     /// It is for the first of two roll-outs, and for the way back from the second. The node tries the new form on the values that it
     /// writes, and logs each difference.
@@ -17,7 +17,7 @@ public sealed class NamedTypeOptions
     /// <summary>True when a possible loss is refused like a certain one, and at the start if the types show it.</summary>
     /// <remarks>
     /// Examples are a private field that is not read back, a set that returns as a list, and an attribute of Newtonsoft.Json. Without this
-    /// option, they warn. It is on by default for <c>[Name]</c>, and off for <see cref="NamedTypesHosting.WithNamedTypes"/>.
+    /// option, they warn. <c>AddActors</c> and <c>AddReplication</c> turn it on.
     /// </remarks>
     public bool Strict { get; set; }
 

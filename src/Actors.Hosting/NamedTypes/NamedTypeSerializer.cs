@@ -120,7 +120,7 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
 
     private static Finding Unlisted(Type type) => new(Severity.Loss, type, UnionType.Is(type)
         ? StoredOnlyJson.Unnamed(type)
-        : $"{type} has no declared name: give it [Name(\"a-name\")], or a [JsonDerivedType] on the base type in WithNamedTypes");
+        : $"{type} has no declared name: give it [Name(\"a-name\")]");
 
     private sealed class RefusedValueException(Finding[] findings) : Exception(FindingLog.LineOf(findings))
     {

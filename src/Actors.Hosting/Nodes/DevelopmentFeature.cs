@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Hosting;
 using Akka.Configuration;
-using Akka.DependencyInjection;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -62,17 +61,14 @@ internal sealed class DevelopmentFeature(NodeSettings settings, string advice) :
         akka.WithClustering();
     }
 
-    // Only the running system knows its host's environment. So the folder opens late, and a refused node leaves none.
+    // Only the running system knows whether it is alone. So the folder opens late, and a refused node leaves none.
     protected override void TakeResources(AkkaConfigurationBuilder akka)
     {
     }
 
     protected override void Prepare(ExtendedActorSystem system)
     {
-        var isTest = NodePlan.Of(system).Kind is NodeKind.Test;
-        if (!isTest)
-            RequireDevelopment(DependencyResolver.For(system).Resolver.GetService<IServiceProvider>(), advice);
-        StayAlone(Cluster.Get(system), advice, isTest);
+        StayAlone(Cluster.Get(system), advice, isTest: NodePlan.Of(system).Kind is NodeKind.Test);
         base.Prepare(system);
     }
 

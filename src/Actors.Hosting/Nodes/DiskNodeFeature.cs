@@ -81,7 +81,7 @@ internal class DiskNodeFeature(NodeSettings settings) : NodeFeature
             system.Log.Warning("{0}", warning);
         ShortDurations.Warn(system, ShortDurations.Timers(settings));
         if (settings is { Http: { } http, ServesHttp: false } && !NodePlan.Of(system).Has<IServesHttp>())
-            system.Log.Warning("actors.http = {0} opens no port by itself: call WithReplicationApi() of Actors.Hosting.Http", http);
+            system.Log.Warning("actors.http = {0} opens no port while Dashboard is off: turn it on, or remove the setting", http);
     }
 
     private static async Task StoreStateAsync(ActorSystem system, DiskNode node)

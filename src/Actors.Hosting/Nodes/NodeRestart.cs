@@ -2,7 +2,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Actors.Hosting;
 
-/// <summary>Tells a program, after its host has stopped, to start the node again. <c>AddReplicatedNode</c> registers this service.</summary>
+/// <summary>Tells a program, after its host has stopped, to start the node again.</summary>
 /// <remarks>
 /// If a node was paused or cut off while most others restarted, it remains in an Akka cluster with a minority of the nodes. Akka never merges two clusters, and
 /// an actor system that has left one cannot join another. So the host stops, and the node joins the others when the program starts it again. <c>actors node</c>

@@ -101,7 +101,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
     public static ReplicationExtension Of(ActorSystem system)
     {
         var kind = NodePlan.Of(system).Kind ?? throw new ConfigurationException(
-            $"actor system '{system.Name}' has no replication: call WithReplication(...) in AddAkka(...)");
+            $"actor system '{system.Name}' has no replication: call AddActors, or AddReplication beside AddAkka");
         if (kind is NodeKind.Client)
             throw new ConfigurationException("a client node has no broadcast, operations or HTTP API: use them on a node with a disk");
         NodeLifecycle.Of(system).StartNode();

@@ -48,7 +48,7 @@ internal sealed record NodeSettings(
     /// <summary>See <see cref="IDefinitionReader.Maps"/>.</summary>
     public GroupSettings Maps { get; init; } = null!;
 
-    /// <summary>True with <see cref="ReplicationHosting.AddReplicatedNode"/>.</summary>
+    /// <summary>True for a <see cref="WholeNode"/>.</summary>
     public bool IsWholeNode { get; init; }
 
     public TimeSpan ReplaceAfter { get; init; }

@@ -20,7 +20,7 @@ public sealed partial class ReplicationOptions
         where TMachine : StateMachine<TCommand, TReply>
     {
         AddKey(typeof(TypedGroup<TCommand, TReply>), "group", new KeyedGroup(name, () => stateMachine().ClientCodec));
-        AddGroup<TMachine>(name, stateMachine, with);
+        AddGroup(name, stateMachine, with);
     }
 
     /// <summary>Adds a keyspace with a typed state machine. The services then have <see cref="TypedKeyspace{TCommand, TReply}"/>.</summary>

@@ -80,7 +80,7 @@ public sealed partial class ReplicationOptions
     /// <summary>The port for the connections that carry the messages between nodes, or that there are none.</summary>
     public DirectConnectionSettings Direct { get; set; } = new();
 
-    /// <summary>Where <c>WithReplicationApi</c> and the node program serve HTTP. Null for none. It opens no port by itself.</summary>
+    /// <summary>Where the node serves the dashboard and the HTTP API. Null for none.</summary>
     public NodeAddress? Http { get; set; }
 
     /// <summary>The URL to which the node program sends traces by OTLP over HTTP, such as <c>http://127.0.0.1:4318</c>. Null for none. An embedding application adds the source <c>Actors</c> to its own tracing.</summary>
@@ -106,15 +106,6 @@ public sealed partial class ReplicationOptions
         ArgumentNullException.ThrowIfNull(name);
         ArgumentNullException.ThrowIfNull(stateMachine);
         _groups.Add((name, stateMachine, with ?? (settings => settings)));
-    }
-
-    /// <summary>Adds a replicated group. The application gets it as <see cref="IRequiredGroup{TKey}"/>.</summary>
-    /// <inheritdoc cref="AddGroup(string, Func{IStateMachine}, Func{GroupSettings, GroupSettings}?)"/>
-    /// <exception cref="ConfigurationException">Another group has the key.</exception>
-    public void AddGroup<TKey>(string name, Func<IStateMachine> stateMachine, Func<GroupSettings, GroupSettings>? with = null)
-    {
-        AddKey(typeof(TKey), "group", new KeyedGroup(name));
-        AddGroup(name, stateMachine, with);
     }
 
     /// <summary>Adds a keyspace: data that is spread over many groups.</summary>

@@ -8,7 +8,7 @@ namespace Actors.Hosting;
 
 /// <summary>A group or keyspace that the services find by a type.</summary>
 /// <param name="Codec">Gives the codec of a typed state machine.</param>
-internal sealed record KeyedGroup(string Name, Func<IValueCodec>? Codec = null)
+internal sealed record KeyedGroup(string Name, Func<IValueCodec> Codec)
 {
     public static string TextOf(Type key) => key.IsGenericType ? $"{key.Name.Split('`')[0]}<{ArgumentsOf(key)}>" : key.Name;
 
@@ -64,7 +64,7 @@ internal class HostedGroup<TCommand, TReply> : TypedGroup<TCommand, TReply>
         if (KeyedGroup.FeatureFor(system, Key, name) is { } feature)
             return (feature.Connect(system), ((StateMachine<TCommand, TReply>)feature.Create(system)).ClientCodec);
         var keyed = KeyedGroup.Of<TypedGroup<TCommand, TReply>>(system, "AddGroup");
-        return (system.GetReplication().Group(keyed.Name), keyed.Codec?.Invoke());
+        return (system.GetReplication().Group(keyed.Name), keyed.Codec());
     }
 }
 
@@ -72,7 +72,7 @@ internal sealed class NamedGroup<TCommand, TReply>(ActorSystem system, [ServiceK
     : HostedGroup<TCommand, TReply>(system, $"{name}");
 
 internal sealed class HostedKeyspace<TCommand, TReply>(ActorSystem system)
-    : TypedKeyspace<TCommand, TReply>(system.GetReplication().Keyspace(Find(system).Name), Find(system).Codec?.Invoke())
+    : TypedKeyspace<TCommand, TReply>(system.GetReplication().Keyspace(Find(system).Name), Find(system).Codec())
 {
     private static KeyedGroup Find(ActorSystem system) => KeyedGroup.Of<TypedKeyspace<TCommand, TReply>>(system, "AddKeyspace");
 }

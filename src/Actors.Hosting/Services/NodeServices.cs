@@ -16,7 +16,6 @@ internal static class NodeServices
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetBroadcast());
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetClusterAdmin());
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetGroupCatalog());
-        services.TryAddSingleton(typeof(IRequiredGroup<>), typeof(RequiredGroup<>));
         services.TryAddSingleton(typeof(TypedGroup<,>), typeof(HostedGroup<,>));
         services.TryAddKeyedSingleton(typeof(TypedGroup<,>), KeyedService.AnyKey, typeof(NamedGroup<,>));
         services.AddHostedService(provider => new TypedGroupRequests(services, provider));

@@ -27,7 +27,7 @@ public static class JournalCopy
     /// <summary>Copies the events of each id with their sequence numbers, and its newest snapshot. A second call copies only the events and snapshots that the target lacks.</summary>
     /// <remarks>
     /// Events that the source has deleted since an earlier copy are deleted in the target too. Offsets and the order between ids are
-    /// lost, and events are read and written again with today's classes. <see cref="SqlImportHosting.WithSqlImport"/> keeps all that.
+    /// lost, and events are read and written again with today's classes. <c>ImportFromSql</c> keeps all that.
     /// If the last event of an id is skipped, another kind of journal uses its sequence number again.
     /// An entity with waiting messages, timers or effects is refused. Receipts and automatic snapshots are not copied.
     /// </remarks>

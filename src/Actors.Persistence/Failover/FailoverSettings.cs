@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Actors.Hosting;
 using Akka.Actor;
-using Akka.Cluster;
 using Akka.Cluster.SBR;
 using Akka.Configuration;
 using Akka.Dispatch;
@@ -17,8 +16,6 @@ internal static class FailoverSettings
     private const string Provider = "akka.cluster.downing-provider-class";
     private const string Identification = "akka.cluster.singleton-proxy.singleton-identification-interval";
     private const string Delivery = "akka.remote.initial-system-message-delivery-timeout";
-    public const string Order =
-        "call WithFastFailover() after the clustering, WithReplicatedPersistence() and your own HOCON, or set FastFailover in its place";
 
     private static readonly (string Key, Type Akkas, Type Gated)[] Mailboxes =
     [
@@ -33,7 +30,7 @@ internal static class FailoverSettings
         foreach (var (key, akkas, _) in Mailboxes)
         {
             if (config.GetString(key) is { } own && own.Split(',')[0].Trim() != akkas.FullName)
-                throw new ConfigurationException($"{key} = {own} is refused: WithFastFailover() needs Akka's default here");
+                throw new ConfigurationException($"{key} = {own} is refused: FastFailover needs Akka's default here");
         }
     }
 
@@ -55,18 +52,10 @@ internal static class FailoverSettings
         void Set(string key, string? value) => builder.AddHocon($"{key} = {JsonSerializer.Serialize(value ?? "")}", HoconAddMode.Prepend);
     }
 
-    /// <exception cref="ConfigurationException">The time-out is not valid, or a later call has replaced a setting.</exception>
+    /// <exception cref="ConfigurationException">The time-out is not valid.</exception>
     public static TimeSpan CheckedTimeout(ActorSystem system)
     {
         var config = system.Settings.Config;
-        foreach (var (key, type) in Mailboxes.Select(mailbox => (mailbox.Key, mailbox.Gated)).Append((Provider, typeof(RosterDowning))))
-        {
-            if (config.GetString(key) != NameOf(type))
-                throw new ConfigurationException($"{key} was replaced: {Order}");
-        }
-
-        if (!Cluster.Get(system).SelfRoles.Contains(AkkaMembers.Role))
-            throw new ConfigurationException($"akka.cluster.roles was replaced: {Order}");
         return DurationIn(config) is { TotalSeconds: >= 2 and <= 600 } timeout
             ? timeout
             : throw new ConfigurationException($"{Timeout} = {config.GetString(Timeout)} is refused: write a time from 2 s to 600 s");

@@ -166,7 +166,7 @@ internal sealed class FastFailover : IExtension
         if (IsOver)
             return;
         if (read.Result.IsLossy)
-            throw new NotSupportedException("WithFastFailover() is refused with a lossy journal: give its group durability = fsync");
+            throw new NotSupportedException("FastFailover is refused with a lossy journal: give its group durability = fsync");
         if (read.Result.Outcome is Outcome.Ok)
             OnAnswer(read.Result.Payload);
         Review();

@@ -53,8 +53,6 @@ internal sealed class SqlImports(ActorSystem system) : IExtension
     public void Start(ImportPlan plan)
     {
         var (options, node) = (plan.Options, PersistenceGroups.Of(system));
-        if (options.Switch && _journals.Contains(options.Source.Journal))
-            throw new ConfigurationException($"{options.Source.Journal} was set after the import: call WithSqlImport() last");
         var groups = node.JournalOf(options.Group, PluginSettings.DefaultJournal);
         if (groups.Count > 1)
             throw new ConfigurationException($"the journal '{options.Group}' has {groups.Count} groups: {SqlImport.NeedsEmptyGroup}");

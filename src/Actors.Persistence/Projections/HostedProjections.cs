@@ -45,7 +45,7 @@ internal sealed class HostedProjections(ExtendedActorSystem system) : IExtension
         if (!plugins.Ids.Contains(source.Plugin))
         {
             throw new ConfigurationException(
-                $"projection '{name}': {source.Plugin} is no replicated journal: check the id, and call WithReplicatedPersistence()");
+                $"projection '{name}': {source.Plugin} is no replicated journal: check the id of the plugin");
         }
 
         var (journals, projection) = (PersistenceGroups.Of(system), Create<T>());

@@ -27,11 +27,9 @@ public static class TestNode
         AkkaCompletion.AddTo(services);
 
         // AddActors and AddReplication replace this plan by theirs.
-        services.TryAddSingleton<AkkaCompletion.Planner>((akka, provider) =>
-        {
-            var plan = new NodeChoice(akka, provider, _ => { }).AddTo(NodePlan.Of(akka), development: Config.Empty);
-            return plan.Has<JournalFeature>() ? plan : plan.With(new JournalFeature(group: null, keepsShardingStore: false));
-        });
+        services.TryAddSingleton<AkkaCompletion.Planner>((akka, provider) => new NodeChoice(akka, provider, _ => { })
+            .AddTo(NodePlan.Of(akka), development: Config.Empty)
+            .With(new JournalFeature(group: null, keepsShardingStore: false)));
         return services.AddSingleton(new InMemoryNode((store ?? new TestStore()).Store));
     }
 }

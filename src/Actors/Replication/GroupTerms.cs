@@ -32,7 +32,10 @@ namespace Actors.Replication;
 /// The nodes of a projection at rest poll, and write no beats. The release of a backup can let the replicas note their changes.
 /// </item>
 /// <item>7: a shard refuses a new key without a region. A region can be closed.</item>
-/// <item>8: equal keys of a typed collection find one item. New keys with a time are refused, and so is a range in JSON's order.</item>
+/// <item>
+/// 8: equal keys of a typed collection find one item. New keys with a time are refused, and so is a range in JSON's order.
+/// Only handlers claim effects, also those that an actor has claimed before.
+/// </item>
 /// </list>
 /// </remarks>
 internal static class GroupLevel
@@ -73,6 +76,7 @@ internal static class GroupLevel
     public const int Increments = 6;
     public const int Regions = 7;
     public const int EqualKeys = 8;
+    public const int OnlyHandlers = 8;
 
     public const int Newest = EqualKeys;
 

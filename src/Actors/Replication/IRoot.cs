@@ -15,9 +15,6 @@ internal interface IRoot
     /// <summary>The nodes that belong to a group, as last recorded; null without a record. The group itself may know better.</summary>
     IReadOnlyList<NodeId>? HoldersOf(GroupId group);
 
-    /// <summary>True when a group has a node that joined it or the cluster later. The list of an outside client may lack it.</summary>
-    bool HasUnlistedNode(GroupId group);
-
     /// <summary>The nodes that begin a lossy group whenever all of them are empty. Null where the settings decide.</summary>
     IReadOnlyList<NodeId>? FoundersOf(GroupSettings group);
 

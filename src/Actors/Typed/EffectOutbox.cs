@@ -11,8 +11,8 @@ namespace Actors.Typed;
 
 /// <summary>The effects that have not been carried out, as a queue in the replicated state. Only the first effect can be claimed.</summary>
 /// <remarks>
-/// An actor's claim names the effect and the number of its earlier attempts. So of all runners that have seen the same attempt, one gets
-/// the next. Handlers claim through <see cref="EffectSteps"/>. The first claim decides which of the two kinds gets an effect.
+/// Handlers claim through <see cref="EffectSteps"/>. Below <see cref="GroupLevel.OnlyHandlers"/>, a log also has the claims of actors,
+/// which name the effect and the number of its earlier attempts. There, the first claim decides which of the two kinds gets an effect.
 /// </remarks>
 internal sealed class EffectOutbox(MachineCall call)
 {
@@ -32,6 +32,9 @@ internal sealed class EffectOutbox(MachineCall call)
     /// <summary>How often actors have claimed the first effect.</summary>
     public long ActorAttempts { get => _attempts.Count; set => _attempts.Count = value; }
 
+    /// <summary>True while no handler may claim the first effect.</summary>
+    public bool IsHeldByActor => HasActors && ActorAttempts > 0;
+
     public long FirstNumber => _numbers.NumberAt(FirstPosition);
 
     public byte[] FirstValue => _waiting.Get(Cells.BytesOf(FirstPosition))!;
@@ -49,6 +52,8 @@ internal sealed class EffectOutbox(MachineCall call)
 
     private bool IsInBacklog => call.State.LibraryLevel >= GroupLevel.EffectHandlers;
 
+    private bool HasActors => call.State.LibraryLevel < GroupLevel.OnlyHandlers;
+
     private bool IsOpenToActors => !IsPaused && EffectHead.In(call.State) is not { IsOfHandler: true };
 
     private long FirstPosition => _done.Count + 1;
@@ -56,11 +61,6 @@ internal sealed class EffectOutbox(MachineCall call)
     private EffectAttempt First => new(FirstNumber, _attempts.Count);
 
     private bool IsPaused => call.State.Get(RowKeys.PausedEffects) is not null;
-
-    public static byte[] PeekQuery => [(byte)TypedRequest.PeekEffect];
-
-    /// <summary>The command that claims an effect. It also reports that the effect before it has been carried out.</summary>
-    public static byte[] ClaimCommand(EffectAttempt seen) => [(byte)TypedRequest.ClaimEffect, .. seen.Encode()];
 
     public static long CountIn(ReadOnlySpan<byte> value) => BinaryPrimitives.ReadInt64BigEndian(value);
 
@@ -145,7 +145,7 @@ internal sealed class EffectOutbox(MachineCall call)
     public byte[] Claim(byte[] command)
     {
         var seen = EffectAttempt.Decode(command);
-        if (!IsOpenToActors)
+        if (!HasActors || !IsOpenToActors)
             return [];
         if (seen.Number == First.Number + 1)
             Drop(1);

@@ -18,11 +18,11 @@ internal sealed class EffectSteps(MachineCall call, EffectOutbox outbox, Action<
     public EffectOffer? Offer()
     {
         var stored = call.State.Get(RowKeys.EffectHead);
-        if (stored is null || EffectHead.Decode(stored) is not { List: BacklogList.Effects } head || outbox.ActorAttempts > 0)
+        if (stored is null || EffectHead.Decode(stored) is not { List: BacklogList.Effects } head || outbox.IsHeldByActor)
             return null;
         var (value, note) = (outbox.FirstValue, outbox.FirstNote);
         var id = IdOf(value, note);
-        return new EffectOffer(CallGuard.Hash(stored, (long)id), id, head.Attempts, value)
+        return new EffectOffer(CallGuard.Hash(stored, (long)id), id, head.Attempts + (int)outbox.ActorAttempts, value)
         {
             Key = note?.Key,
             ShardKey = Encoding.UTF8.GetString(call.State.ShardKey),
@@ -84,7 +84,7 @@ internal sealed class EffectSteps(MachineCall call, EffectOutbox outbox, Action<
             { Claim: not 0 } => "runs",
             { List: InnerLists.Failing } => "has failed",
             { List: BacklogList.Parked } => "was carried out",
-            _ when outbox.ActorAttempts > 0 => "belongs to a ReplicatedActor",
+            _ when outbox.IsHeldByActor => "belongs to an actor until all nodes run this release",
             _ => "waits for a handler",
         };
         var error = head.Trouble.Length > 0 ? $", error: {head.Trouble}" : "";

@@ -30,13 +30,12 @@ internal static class BackedUpShop
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning).AddFilter("Microsoft.Extensions.Diagnostics", LogLevel.None)
             .AddSimpleConsole(console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "));
         builder.Services.AddReplicationApi(api => api.AllowUnauthenticated = true);
-        builder.Services.AddAkka("shop", akka => akka
+        builder.Services.AddNode().AddAkka("shop", akka => akka
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
             .AddHocon(config, HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", port)
             .WithClustering(new ClusterOptions { SeedNodes = [config.GetString("shop.seed")] })
-            .WithReplication()
-            .WithReplicatedPersistence()
+            .AddHocon("akka.cluster.sharding.remember-entities-store = eventsourced", HoconAddMode.Prepend)
             .WithReplicatedLease()
             .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), new Cart.Extractor(), shards));
 

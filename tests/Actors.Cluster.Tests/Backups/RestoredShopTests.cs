@@ -34,7 +34,8 @@ public sealed class RestoredShopTests(ITestOutputHelper output) : IDisposable
 
         var nodes = Start(5, $"restore-from = late, restore-backup = \"{backup}\"");
         await using var client = await ClientApplication.StartAsync(
-            $"cluster = shop, seeds = [\"127.0.0.1:{_port + 6}\"], restore-from = late", akka => akka.WithReplicatedLease());
+            $"cluster = shop, seeds = [\"127.0.0.1:{_port + 6}\"], restore-from = late",
+            actors => actors.ConfigureAkka(akka => akka.WithReplicatedLease()));
         await RequireClosedAsync(nodes);
         await client.AwaitHealthAsync(HealthStatus.Unhealthy, Awaited);
         Directory.Move(_folder.File("backups"), _folder.File("late"));

@@ -19,7 +19,7 @@ internal sealed class AccountsNode(int number, string networkNamespace, string f
     /// <summary>A client node has none.</summary>
     public HttpNode Api { get; } = new($"http://127.0.0.1:{ApiPort}", networkNamespace);
 
-    /// <summary>Whether the next start calls <c>WithFastFailover</c>.</summary>
+    /// <summary>Whether the next start turns <c>FastFailover</c> on.</summary>
     public bool HasFastFailover { get; set; }
 
     /// <summary>Whether a load balancer would send it requests.</summary>

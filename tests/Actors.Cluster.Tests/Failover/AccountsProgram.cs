@@ -32,8 +32,9 @@ internal static class AccountsProgram
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning).AddFilter("Microsoft.Extensions.Diagnostics", LogLevel.None)
             .AddSimpleConsole(console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "));
         builder.Services.AddHealthChecks();
-        builder.Services.AddReplication().AddAkka("bank", (akka, services) =>
-            Configure(akka.WithHostLogging(services.GetRequiredService<ILoggerFactory>()), ConfigFile.Load(file)));
+        var config = ConfigFile.Load(file);
+        builder.Services.AddNode(actors => Declare(actors, config)).AddAkka("bank", (akka, services) =>
+            Configure(akka.WithHostLogging(services.GetRequiredService<ILoggerFactory>()), config));
 
         var app = builder.Build();
         app.MapPost("/accounts/{number}", AskAsync);
@@ -45,17 +46,20 @@ internal static class AccountsProgram
         return Environment.ExitCode;
     }
 
+    private static void Declare(ActorsBuilder actors, Config config)
+    {
+        actors.FastFailover = config.GetBoolean("test.fast-failover");
+        var journalNodes = config.GetStringList("test.journal", []).Select(name => new NodeId(name)).ToList();
+        actors.ConfigureJournal(group => journalNodes.Count > 0 ? group with { InitialMembers = [.. journalNodes] } : group);
+    }
+
     private static void Configure(AkkaConfigurationBuilder akka, Config config)
     {
+        akka.AddHocon(config, HoconAddMode.Prepend);
         if (config.HasPath("actors.node"))
-            akka.WithReplicatedNode(config).WithReplicationApi();
+            akka.WithReplicationApi();
         else
-            akka.AddHocon(config, HoconAddMode.Prepend).WithRemoting().WithClustering().WithReplication();
-
-        var journalNodes = config.GetStringList("test.journal", []).Select(name => new NodeId(name)).ToList();
-        akka.WithReplicatedPersistence(group => journalNodes.Count > 0 ? group with { InitialMembers = [.. journalNodes] } : group);
-        if (config.GetBoolean("test.fast-failover"))
-            akka.WithFastFailover();
+            akka.WithRemoting().WithClustering();
         if (config.GetBoolean("test.leases-never-end"))
         {
             akka.Setups.RemoveWhere(setup => setup is Gates);

@@ -18,16 +18,12 @@ internal sealed class ClientApplication(IHost host) : IAsyncDisposable
     public ActorSystem System => host.Services.GetRequiredService<ActorSystem>();
 
     /// <param name="settings">The content of the block <c>actors</c>.</param>
-    /// <param name="more">Called after <c>WithReplication</c>.</param>
-    public static async Task<ClientApplication> StartAsync(string settings, Action<AkkaConfigurationBuilder>? more = null)
+    public static async Task<ClientApplication> StartAsync(string settings, Action<ActorsBuilder>? declare = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddHealthChecks();
-        builder.Services.AddAkka("application", akka =>
-        {
-            akka.AddHocon($"akka.loglevel = WARNING, actors {{ {settings} }}", HoconAddMode.Prepend).WithReplication();
-            more?.Invoke(akka);
-        });
+        var hocon = $"akka.loglevel = WARNING, actors {{ {settings} }}";
+        builder.Services.AddAkka("application", akka => akka.AddHocon(hocon, HoconAddMode.Prepend)).AddNode(declare);
         var host = builder.Build();
         await host.StartAsync();
         return new ClientApplication(host);

@@ -77,8 +77,8 @@ public sealed class ClientNodeTests(ITestOutputHelper output)
         });
     });
 
-    private static void WithJournal(AkkaConfigurationBuilder akka) =>
-        akka.WithReplicatedPersistence(group => group with { Commit = CommitRule.Majority }).WithReplicatedLease();
+    private static void WithJournal(ActorsBuilder actors) =>
+        actors.ConfigureJournal(group => group with { Commit = CommitRule.Majority }).ConfigureAkka(akka => akka.WithReplicatedLease());
 
     private static Lease LeaseOf(ClientApplication client, string owner) =>
         LeaseProvider.Get(client.System).GetLease("turn", ReplicatedLease.ConfigPath, owner);

@@ -96,9 +96,8 @@ public sealed class FailingProjectionTests(ITestOutputHelper output)
     });
 
     private static Task<ClientApplication> StartAsync<T>(SeededCluster cluster) where T : class, IProjection =>
-        ClientApplication.StartAsync(cluster.ClientSettings, akka => akka
-            .WithReplicatedPersistence()
-            .WithProjection<T>("mails", Source.All, new() { Retries = 0, OnFailure = OnFailure.Retry }));
+        ClientApplication.StartAsync(cluster.ClientSettings, actors => actors
+            .AddProjection<T>("mails", Source.All, new() { Retries = 0, OnFailure = OnFailure.Retry }));
 
     private sealed class OldMails : AtLeastOnceProjection
     {

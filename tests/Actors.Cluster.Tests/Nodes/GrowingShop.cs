@@ -24,13 +24,11 @@ internal static class GrowingShop
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning)
             .AddSimpleConsole(console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "));
         builder.Services.AddReplicationApi(api => api.AllowUnauthenticated = true);
-        builder.Services.AddAkka("shop", akka => akka
+        builder.Services.AddNode().AddAkka("shop", akka => akka
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
             .AddHocon(Settings(node), HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", port)
             .WithClustering(new ClusterOptions { SeedNodes = [.. akkaSeeds.Select(seed => $"akka.tcp://shop@127.0.0.1:{seed}")] })
-            .WithReplication()
-            .WithReplicatedPersistence()
             .WithReplicatedLease());
 
         await using var shop = builder.Build();

@@ -20,7 +20,7 @@ public sealed class ProjectionCommandTests(ITestOutputHelper output)
     {
         var nodes = await cluster.StartAsync("n1", "n2", "n3");
         await ShownAsync(@"^projection .* error\n$");
-        await RunAsync("pause", "items").FailsInOneLineAsync(2, "no node calls WithProjection");
+        await RunAsync("pause", "items").FailsInOneLineAsync(2, "no node calls AddProjection");
         await using var first = await ClientApplication.StartAsync(cluster.ClientSettings, WithItems);
         await using (var second = await ClientApplication.StartAsync(cluster.ClientSettings, WithItems))
         {
@@ -60,8 +60,8 @@ public sealed class ProjectionCommandTests(ITestOutputHelper output)
         });
     });
 
-    private static void WithItems(AkkaConfigurationBuilder akka) =>
-        akka.WithReplicatedPersistence().WithProjection<ItemList>("items", Source.All, new() { Slices = 2, Retries = 0 });
+    private static void WithItems(ActorsBuilder actors) =>
+        actors.AddProjection<ItemList>("items", Source.All, new() { Slices = 2, Retries = 0 });
 
     private static double Gauge(string name)
     {

@@ -41,13 +41,13 @@ internal static class RefactoredProgram
 
     private static Task RunNodeAsync<TPaid, TKey>(string[] arguments) where TPaid : IAmount<TPaid> where TKey : notnull =>
         RunAsync<Pay<Way>>(arguments, (builder, declare) => builder.AddActors("shop", shop => declare(
-            shop.AddEntity<Tab<TPaid>>("tabs").AddGroup<Prices<TKey>>("prices").ConfigureAkka(akka => akka.WithNamedTypes<TPaid>()))));
+            shop.AddEntity<Tab<TPaid>>("tabs").AddGroup<Prices<TKey>>("prices").ConfigureAkka(akka => akka.WithNamesOf<TPaid>()))));
 
     private static Task RunAsync<TPay>(string[] arguments, Action<WebApplicationBuilder, Action<ActorsBuilder>> add)
         where TPay : IAmount<TPay>, IRequest<long>
     {
         var builder = WebApplication.CreateBuilder([.. arguments, "--Logging:LogLevel:Microsoft=Warning"]);
-        add(builder, shop => shop.ConfigureAkka(akka => akka.WithNamedTypes<TPay>()));
+        add(builder, shop => shop.ConfigureAkka(akka => akka.WithNamesOf<TPay>()));
         var app = builder.Build();
         app.MapPost("/tabs/{id}", (string id, Entities<ITab> tabs) => tabs[id].Ask(TPay.Of(Cents)));
         return app.RunAsync();

@@ -28,8 +28,7 @@ public sealed class ReplacedMachinesTests(ITestOutputHelper output) : IDisposabl
             var (orders, ledger, shop) = (Clients("keyspaces/orders"), Clients("groups/ledger"), Clients(""));
             using var keys = new Workload(orders, output, Random.Shared.Next(), Pause);
             using var chain = new Workload(ledger, output, Random.Shared.Next(), Pause);
-            await using var client = await ClientApplication.StartAsync(
-                $"cluster = shop, seeds = [\"127.0.0.1:{_port}\"]", akka => akka.WithReplicatedPersistence());
+            await using var client = await ClientApplication.StartAsync($"cluster = shop, seeds = [\"127.0.0.1:{_port}\"]");
             var replacing = ReplaceAllAsync();
 
             await foreach (var task in Task.WhenEach(replacing, ShopAsync(shop, replacing), CountAsync(client, replacing)))

@@ -97,20 +97,12 @@ public sealed class SeedsTests(ITestOutputHelper output)
     });
 
     [LongFact]
-    public Task An_outside_client_is_served_when_its_groups_have_left_the_nodes_that_it_knows() =>
+    public Task An_outside_client_is_served_when_its_groups_have_left_its_seeds() =>
         SeededCluster.WithAsync(output, $"{Small}\nactors.groups.ledger {{ protocol = chain, reads = lease }}", async cluster =>
         {
             var known = await cluster.StartAsync("n1", "n2", "n3");
-            var addresses = known.ToDictionary(node => node.Name, cluster.AddressOf);
-            using var system = ActorSystem.Create("demo", ConfigurationFactory
-                .ParseString("akka { loglevel = OFF, actor.provider = remote, remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 } }")
-                .WithFallback(ActorsConfig.Default));
-            KeyValueClient[] clients =
-            [
-                new(ReplicationClient.Connect(system, addresses, "default")),
-                new(ReplicationClient.Connect(system, addresses, "ledger")),
-                new((await ReplicationClient.ConnectToKeyspaceAsync(system, addresses, "orders")).Keys),
-            ];
+            await using var connection = await ReplicationClient.ConnectAsync(string.Join(',', known.Select(cluster.AddressOf)));
+            KeyValueClient[] clients = [connection.KeyValue("default"), connection.KeyValue("ledger"), connection.KeyValue("orders")];
             var added = await cluster.StartAsync("n4", "n5", "n6");
 
             var moved = added[0].CommandAsync("nodes", "decommission", "n1", "n2", "n3").SucceedsAsync();

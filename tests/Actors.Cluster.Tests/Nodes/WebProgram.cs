@@ -17,10 +17,8 @@ internal static class WebProgram
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning).AddFilter("Microsoft.Extensions.Diagnostics", LogLevel.None)
             .AddSimpleConsole(console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "));
         builder.Services.AddHealthChecks();
-        builder.Services.AddReplication().AddAkka("shop", (akka, services) => akka
-            .WithHostLogging(services.GetRequiredService<ILoggerFactory>())
-            .WithReplicatedNode(builder.Configuration.GetActorsConfig()!, addGroups)
-            .WithReplicationApi());
+        builder.Services.AddNode(actors => actors.ConfigureNode(addGroups), builder.Configuration).AddAkka("shop", (akka, services) =>
+            akka.WithHostLogging(services.GetRequiredService<ILoggerFactory>()).WithReplicationApi());
         var app = builder.Build();
         app.MapHealthChecks("/healthz");
         return app;

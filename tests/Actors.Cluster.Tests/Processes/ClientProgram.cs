@@ -15,17 +15,14 @@ internal static class ClientProgram
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How it is called: its own address, and the nodes as <c>n1=10.0.0.1:4051</c>.</summary>
-    public static IReadOnlyList<string> CommandLine(string host, IEnumerable<string> nodes) => [.. Program.CommandLine, "client", host, .. nodes];
+    /// <param name="seeds">Each as <c>10.0.0.1:4051</c>.</param>
+    public static IReadOnlyList<string> CommandLine(IEnumerable<string> seeds) => [.. Program.CommandLine, "client", .. seeds];
 
-    public static async Task RunAsync(string[] args)
+    public static async Task RunAsync(string[] seeds)
     {
-        using var system = ActorSystem.Create("demo", ConfigurationFactory
-            .ParseString($$"""akka { loglevel = WARNING, actor.provider = remote, remote.dot-netty.tcp { hostname = {{args[0]}}, port = 0 } }""")
-            .WithFallback(ActorsConfig.Default));
-        var nodes = args.Skip(1).Select(node => node.Split('=')).ToDictionary(node => node[0], node => node[1]);
-        var group = new KeyValueClient(ReplicationClient.Connect(system, nodes, "default"));
-        while (!system.WhenTerminated.IsCompleted)
+        await using var connection = await ReplicationClient.ConnectAsync(string.Join(',', seeds));
+        var group = connection.KeyValue("default");
+        while (true)
         {
             _ = ReadAsync(group);
             await Task.Delay(Pause);

@@ -15,7 +15,7 @@ using Microsoft.Extensions.Hosting;
 namespace Actors.Cluster.Tests;
 
 /// <summary>An application that counts in some groups, and prints each answered step. It ends at the first wrong answer.</summary>
-/// <remarks>This file is also compiled alone against each release, so it uses only their public types.</remarks>
+/// <remarks>This file is also compiled alone against the last release, so it uses only its public types.</remarks>
 internal static class CountingProgram
 {
     /// <summary>This name stands for a keyspace. All others are groups.</summary>
@@ -35,18 +35,14 @@ internal static class CountingProgram
     private static async Task RunNodeAsync(string name, string[] groups, Dictionary<string, string> nodes)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddReplication().AddAkka("demo", akka => akka
-            .AddHocon("akka.log-dead-letters = off", HoconAddMode.Prepend)
-            .WithRemoting("127.0.0.1", int.Parse(nodes[name].Split(':')[1], CultureInfo.InvariantCulture))
-            .WithClustering()
-            .WithReplication(options =>
-            {
-                (options.Cluster, options.Node, options.DataDirectory) = ("demo", name, name);
-                foreach (var node in nodes)
-                    options.Nodes.Add(node);
-                foreach (var group in groups)
-                    options.AddGroup(group, () => new KeyValueMachine());
-            }));
+        var list = string.Join(", ", nodes.Select(node => $"{node.Key} = \"{node.Value}\""));
+        var hocon = $"akka.log-dead-letters = off, actors {{ cluster = demo, node = {name}, data-directory = {name}, nodes {{ {list} }} }}";
+        builder.Services.AddAkka("demo", akka => akka.AddHocon(hocon, HoconAddMode.Prepend)).AddReplication(builder.Configuration, actors =>
+        {
+            actors.FastFailover = actors.RequireNames = actors.RestrictRemoting = false;
+            foreach (var group in groups)
+                actors.AddGroup<KeyValueMachine>(group);
+        });
         using var host = builder.Build();
         await host.StartAsync();
         var replication = host.Services.GetRequiredService<IReplication>();
@@ -61,18 +57,9 @@ internal static class CountingProgram
 
     private static async Task RunClientAsync(string name, string[] groups, Dictionary<string, string> nodes)
     {
-        using var system = ActorSystem.Create("demo", ConfigurationFactory
-            .ParseString("akka { loglevel = ERROR, actor.provider = remote, remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 } }")
-            .WithFallback(ActorsConfig.Default));
-        var clients = groups.Except([Keyspace])
-            .ToDictionary(group => group, group => new KeyValueClient(ReplicationClient.Connect(system, nodes, group)));
-        List<Task> work = [.. clients.Select(client => CountAsync(client.Value, client.Key, name))];
-#if !FIRST_RELEASE
-        work.Add(WatchAsync(clients[groups[0]], name));
-        if (groups.Contains(Keyspace))
-            work.Add(CountAsync(new((await ReplicationClient.ConnectToKeyspaceAsync(system, nodes, Keyspace)).Keys), Keyspace, name));
-#endif
-        await await Task.WhenAny(work);
+        await using var connection = await ReplicationClient.ConnectAsync(string.Join(',', nodes.Values));
+        var counting = groups.Select(group => CountAsync(connection.KeyValue(group), group, name));
+        await await Task.WhenAny([.. counting, WatchAsync(connection.KeyValue(groups[0]), name)]);
     }
 
     private static async Task CountAsync(KeyValueClient client, string group, string key)

@@ -24,6 +24,9 @@ internal static class ReleasedArchive
     /// <summary>The archive with contracts, contexts, erased entities and regions. It was written on .NET 10.</summary>
     public const string Seventh = $"data-{ReleasedCommit.Seventh}.tar.gz";
 
+    /// <summary>The archive with an effect that an actor has claimed, names from a base type, and remembered entities.</summary>
+    public const string Desk = $"desk-{ReleasedCommit.Seventh}.tar.gz";
+
     public const string Folder = "tests/Actors.Cluster.Tests/Released";
 
     /// <summary>Unpacks an archive and returns its one folder.</summary>

@@ -31,6 +31,7 @@ internal static class ShopProgram
         var hosts = Deployment.ShopNames.ToDictionary(name => name, name => Network.Address(Deployment.NumberOf(name)));
         var hocon = $$"""
             akka { log-dead-letters = off, cluster.retry-unsuccessful-join-after = 1 s }
+            akka.cluster.sharding.remember-entities-store = eventsourced
             actors {
               cluster = shop, node = {{node}}, data-directory = "{{folder}}", insecure = on
               groups.default.log-limit-bytes = 8 MiB
@@ -41,14 +42,12 @@ internal static class ShopProgram
         using var metrics = Sdk.CreateMeterProviderBuilder().AddMeter("Actors").AddPrometheusExporter().Build();
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning).AddSimpleConsole(console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "));
-        builder.Services.AddSingleton(metrics).AddReplication().AddReplicationApi(api => api.AllowUnauthenticated = true);
+        builder.Services.AddSingleton(metrics).AddNode().AddReplicationApi(api => api.AllowUnauthenticated = true);
         builder.Services.AddAkka("shop", akka => akka
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
             .AddHocon(hocon, HoconAddMode.Prepend)
             .WithRemoting(hosts[node], Port)
             .WithClustering(new ClusterOptions { SeedNodes = [.. hosts.Values.Select(host => $"akka.tcp://shop@{host}:{Port}")] })
-            .WithReplication()
-            .WithReplicatedPersistence()
             .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), new Cart.Extractor(), new ShardOptions { RememberEntities = true }));
 
         await using var shop = builder.Build();

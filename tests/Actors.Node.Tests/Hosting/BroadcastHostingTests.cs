@@ -150,7 +150,7 @@ public sealed class BroadcastHostingTests : IDisposable
             }
             """);
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddReplicatedNode(config);
+        builder.Services.AddCheckedNode(config, ReplicationOptions.Read(config).Validated());
         builder.Services.AddHealthChecks();
         using var host = builder.Build();
         await host.StartAsync();
@@ -210,7 +210,7 @@ public sealed class BroadcastHostingTests : IDisposable
         builder.Services.AddAkka("shop", akka => akka
             .WithRemoting("127.0.0.1", port)
             .WithClustering()
-            .WithReplication(options =>
+            .WithNodePart(options =>
             {
                 options.Cluster = "shop";
                 options.Node = "n1";
@@ -218,7 +218,7 @@ public sealed class BroadcastHostingTests : IDisposable
                 options.Nodes["n1"] = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
                 options.AddBroadcast("orders", group => group with { Spec = spec });
             }));
-        builder.Services.AddReplication();
+        builder.Services.AddNodeServices();
         var host = builder.Build();
         await host.StartAsync();
         return host;

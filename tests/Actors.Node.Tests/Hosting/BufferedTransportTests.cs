@@ -100,7 +100,7 @@ public sealed class BufferedTransportTests(ITestOutputHelper output) : RealTimeT
     {
         var builder = new AkkaConfigurationBuilder(new ServiceCollection(), "shop");
 
-        _ = isFirst ? builder.WithBufferedTransport().WithReplication(Client) : builder.WithReplication(Client).WithBufferedTransport();
+        _ = isFirst ? builder.WithBufferedTransport().WithNodePart(Client) : builder.WithNodePart(Client).WithBufferedTransport();
 
         var tcp = builder.Configuration.Value.GetConfig("akka.remote.dot-netty.tcp");
         Assert.Contains("SharedTransport", tcp.GetString("transport-class"), StringComparison.Ordinal);

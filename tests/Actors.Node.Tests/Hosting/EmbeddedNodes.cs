@@ -40,10 +40,10 @@ internal sealed class EmbeddedNodes(int count, Action<ReplicationOptions>? confi
         foreach (var node in Enumerable.Range(1, count).Except(_hosts.Keys).ToList())
         {
             var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-            builder.Services.AddReplication().AddAkka("demo", akka => akka
+            builder.Services.AddNodeServices().AddAkka("demo", akka => akka
                 .AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }\n" + Hocon, HoconAddMode.Prepend)
                 .WithRemoting("127.0.0.1", _ports[node - 1])
-                .WithReplication(options => Configure(options, node)));
+                .WithNodePart(options => Configure(options, node)));
             await (_hosts[node] = builder.Build()).StartAsync();
         }
 

@@ -56,7 +56,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
 
         async Task<IHost> JoinAsync(int node)
         {
-            var host = await StartAsync(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering(new ClusterOptions { Roles = ["web"] }).WithReplication(Options(node, FromCluster, FromCluster)));
+            var host = await StartAsync(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering(new ClusterOptions { Roles = ["web"] }).WithNodePart(Options(node, FromCluster, FromCluster)));
             Akka.Cluster.Cluster.Get(SystemOf(host)).Join(Akka.Cluster.Cluster.Get(SystemOf(_hosts[0])).SelfAddress);
             return host;
         }
@@ -65,7 +65,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
     [Fact, Gate]
     public async Task An_address_from_the_cluster_needs_a_cluster()
     {
-        var e = await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(akka => akka.WithRemoting("127.0.0.1", 0).WithReplication(Options(1, FromCluster))));
+        var e = await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(akka => akka.WithRemoting("127.0.0.1", 0).WithNodePart(Options(1, FromCluster))));
         Assert.StartsWith("actors.nodes.n1 = cluster needs Akka.Cluster", e.Message, StringComparison.Ordinal);
     }
 
@@ -76,7 +76,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
         mapping.Start();
         var port = ((System.Net.IPEndPoint)mapping.LocalEndpoint).Port;
 
-        Assert.Equal(1, await SubmitAsync(await StartAsync(akka => akka.WithRemoting("127.0.0.1", 0, "127.0.0.1", port).WithReplication(Options(1, $"127.0.0.1:{port}")))));
+        Assert.Equal(1, await SubmitAsync(await StartAsync(akka => akka.WithRemoting("127.0.0.1", 0, "127.0.0.1", port).WithNodePart(Options(1, $"127.0.0.1:{port}")))));
     }
 
     [Fact, Gate]
@@ -89,7 +89,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
         {
             await StartAsync(akka => akka
                 .WithRemoting(new RemoteOptions { HostName = "127.0.0.1", Port = port, EnableSsl = true, Ssl = new SslOptions { X509Certificate = certificate, SuppressValidation = true } })
-                .WithReplication(Options(index + 1, [.. ports.Select(each => $"127.0.0.1:{each}")])));
+                .WithNodePart(Options(index + 1, [.. ports.Select(each => $"127.0.0.1:{each}")])));
         }
 
         Assert.True(ReplicationExtension.Of(SystemOf(_hosts[0])).Settings.MayBeReached);
@@ -118,21 +118,6 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
         Assert.Equal(1, await SubmitAsync(host));
 
         static IEnumerable<string> Paths(string path, HoconValue value) => value.IsObject() ? value.GetObject().Items.SelectMany(item => Paths($"{path}.{item.Key}", item.Value)) : [path];
-    }
-
-    [Fact, Gate]
-    public async Task A_replicated_actor_answers_commands_and_repeats_only_an_effect_that_failed()
-    {
-        var host = await SingleAsync("");
-        var (group, sent) = (host.Services.GetRequiredService<IRequiredGroup<Mailer>>().Group, Channel.CreateUnbounded<string>());
-        Assert.Equal(1, await SubmitAsync(host));       // its effect waits for an actor
-        var actor = SystemOf(host).ActorOf(Props.Create(() => new Postman(group, sent.Writer)));
-
-        Assert.Equal(2, await actor.Ask<long>("bounce", Limit));
-        Assert.True((await Assert.ThrowsAsync<OperationFailedException>(() => actor.Ask<long>("", Limit))).NotApplied);
-        Assert.Equal(3, await actor.Ask<long>("bill", Limit));
-        Assert.Equal(["1: mail 1", "2: bounce 2", "2: bounce 2", "3: bill 3"], await sent.Reader.ReadAllAsync().Take(4).ToListAsync().AsTask().WaitAsync(Limit));
-        Assert.StartsWith("no group has the key String", Assert.Throws<ConfigurationException>(host.Services.GetRequiredService<IRequiredGroup<string>>).Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -174,7 +159,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
     private static async Task<long> SubmitAsync(IHost host)
     {
         await new Poller(Limit).UntilAsync(async () => (await ReplicationHealth.Ready(SystemOf(host))).Status is HealthStatus.Healthy);
-        return await new TypedGroup<string, long>(host.Services.GetRequiredService<IRequiredGroup<Mailer>>().Group).SubmitAsync("mail", timeout: Limit);
+        return await new TypedGroup<string, long>(SystemOf(host).GetReplication().Group("mails")).SubmitAsync("mail", timeout: Limit);
     }
 
     private ReplicationOptions Options(int node, params string[] addresses)
@@ -182,18 +167,18 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
         var options = new ReplicationOptions { Cluster = "shop", Node = $"n{node}", DataDirectory = Path.Combine(_folder.Root, $"n{node}") };
         foreach (var (index, address) in addresses.Index())
             options.Nodes[$"n{index + 1}"] = address;
-        options.AddGroup<Mailer>("mails", () => new Mailer());
+        options.AddGroup("mails", () => new Mailer());
         return options;
     }
 
     private Task<IHost> SingleAsync(string hocon)
-        => StartAsync(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering().WithReplication(Options(1, FromCluster)).AddHocon(hocon, HoconAddMode.Prepend));
+        => StartAsync(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering().WithNodePart(Options(1, FromCluster)).AddHocon(hocon, HoconAddMode.Prepend));
 
     private async Task<IHost> StartAsync(Action<AkkaConfigurationBuilder> configure)
     {
         const string Hocon = """akka { loglevel = OFF, cluster.downing-provider-class = "", coordinated-shutdown.run-by-actor-system-terminate = off }""";
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Services.AddAkka("shop", akka => configure(akka.AddHocon(Hocon, HoconAddMode.Prepend))).AddReplication();
+        builder.Services.AddAkka("shop", akka => configure(akka.AddHocon(Hocon, HoconAddMode.Prepend))).AddNodeServices();
         var host = builder.Build();
         _hosts.Add(host);
         await host.StartAsync();
@@ -202,18 +187,4 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
 
     [GeneratedRegex(@"(?ms)^akka\.remote \{.*?^\}")]
     private static partial Regex UndoBlock();
-
-    private sealed class Postman(IReplicatedGroup group, ChannelWriter<string> sent) : ReplicatedActor<string, long, string>(group)
-    {
-        private int _attempts;
-
-        protected override TimeSpan EffectTimeout => TimeSpan.FromSeconds(1);
-
-        protected override async Task OnEffectAsync(string effect, long number)
-        {
-            await sent.WriteAsync($"{number}: {effect}");
-            if (++_attempts == 2)
-                throw new IOException("the mail server is down");
-        }
-    }
 }

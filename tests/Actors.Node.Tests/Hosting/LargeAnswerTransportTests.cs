@@ -26,7 +26,8 @@ public sealed class LargeAnswerTransportTests
         await nodes.StartAsync();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         var settings = $"akka.loglevel = OFF, actors {{ cluster = demo, seeds = [\"{nodes.AddressOf(1)}\"] }}";
-        builder.Services.AddAkka("application", akka => akka.AddHocon(settings, HoconAddMode.Prepend).WithReplication());
+        builder.Services.AddAkka("application", akka =>
+            akka.AddHocon(settings, HoconAddMode.Prepend).WithNodePart(ReplicationOptions.Read(akka.Hocon())));
         using var client = builder.Build();
         await client.StartAsync();
         try

@@ -49,12 +49,12 @@ public sealed class RefusedPeersTests : IDisposable
     [InlineData(Peer.SpeaksNoTls, "akka.loglevel = OFF")]
     [InlineData(Peer.IsUnknown, "")]
     [InlineData(Peer.RefusesTheClient, "")]
-    public async Task A_client_survives_refused_handshakes_and_still_stops_on_request(Peer peer, string settings)
+    public async Task Reliable_links_survive_refused_handshakes_and_the_system_still_stops_on_request(Peer peer, string settings)
     {
         await using var listener = new RefusingListener(_folder.Root, peer);
         using var system = ActorSystem.Create("demo", BootstrapSetup.Create().WithConfig(ConfigurationFactory.ParseString(settings).WithFallback(Remoting)).And(_identity.ToSetup()));
-        var group = ReplicationClient.Connect(system, new Dictionary<string, string> { ["n1"] = $"127.0.0.1:{listener.Port}" }, "default", new ClientSettings { RequestTimeout = 2 * Limit });
-        _ = group.TryQueryAsync(new byte[1]);      // asks again and again
+        new ReliableDelivery(system).Sender("desk", $"akka.ssl.tcp://demo@127.0.0.1:{listener.Port}/user/orders", PayloadCodec.Text, Link)
+            .Tell("three apples");
 
         await listener.TriedAgain.WaitAsync(Limit);
 
@@ -74,20 +74,6 @@ public sealed class RefusedPeersTests : IDisposable
         FailedHandshakes.Intercept(system);     // without the second defence, which takes a shutdown back
         var peer = system.ActorSelection($"akka.ssl.tcp://demo@127.0.0.1:{listener.Port}/user/orders");
         system.Scheduler.Advanced.ScheduleRepeatedly(TimeSpan.Zero, TimeSpan.FromMilliseconds(100), () => peer.Tell("three apples"));
-
-        await listener.TriedAgain.WaitAsync(Limit);
-
-        await StillServesAsync(system);
-        await system.Terminate().WaitAsync(Limit);
-    }
-
-    [Fact, Gate]
-    public async Task Reliable_links_survive_refused_handshakes()
-    {
-        await using var listener = new RefusingListener(_folder.Root, Peer.SpeaksNoTls);
-        using var system = ActorSystem.Create("demo", BootstrapSetup.Create().WithConfig(Remoting).And(_identity.ToSetup()));
-        new ReliableDelivery(system).Sender("desk", $"akka.ssl.tcp://demo@127.0.0.1:{listener.Port}/user/orders", PayloadCodec.Text, Link)
-            .Tell("three apples");
 
         await listener.TriedAgain.WaitAsync(Limit);
 

@@ -39,9 +39,12 @@ public sealed class ReplicatedNodeTests : IDisposable
     {
         var ports = Ports.Free(1);
         var config = Config(ports, $"actors.seeds = [\"127.0.0.1:{ports[0]}\"]");
+        var options = ReplicationOptions.Read(config);
+        options.AddGroup("own", () => new KeyValueMachine());
         using var host = await StartedAsync(akka => akka
             .WithClustering(new ClusterOptions { Roles = ["web"], SplitBrainResolver = new KeepOldestOption() })
-            .WithReplicatedNode(config, options => options.AddGroup("own", () => new KeyValueMachine())));
+            .AddHocon(config, HoconAddMode.Prepend)
+            .WithFeatures(AddressedNodeFeature.OfApplication(options, formsCluster: true).WithParts()));
         var cluster = Akka.Cluster.Cluster.Get(host.Services.GetRequiredService<ActorSystem>());
         var isUp = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         cluster.RegisterOnMemberUp(isUp.SetResult);
@@ -184,9 +187,9 @@ public sealed class ReplicatedNodeTests : IDisposable
     {
         var port = Ports.Free();
         using var node = await StartedAsync(
-            akka => akka.WithRemoting("127.0.0.1", port).WithReplication(InCode(port)).WithReplicationProbes());
+            akka => akka.WithRemoting("127.0.0.1", port).WithNodePart(InCode(port)).WithReplicationProbes());
         using var client = await StartedAsync(akka =>
-            akka.WithReplication(new ReplicationOptions { Cluster = "demo", Seeds = [$"127.0.0.1:{port}"] }).WithReplicationProbes());
+            akka.WithNodePart(new ReplicationOptions { Cluster = "demo", Seeds = [$"127.0.0.1:{port}"] }).WithReplicationProbes());
         await ReadyAsync(node);
 
         var needed = await CanStopAsync(node);
@@ -359,7 +362,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     public async Task An_application_can_configure_its_own_group_in_code()
     {
         var port = Ports.Free();
-        using var host = await StartedAsync(akka => akka.WithRemoting("127.0.0.1", port).WithReplication(InCode(port)));
+        using var host = await StartedAsync(akka => akka.WithRemoting("127.0.0.1", port).WithNodePart(InCode(port)));
 
         await ReadyAsync(host);
 
@@ -373,7 +376,9 @@ public sealed class ReplicatedNodeTests : IDisposable
     {
         var config = Config(Ports.Free(1), "actors.groups.default.state-machine = mine");
         var node = ReplicationOptions.Read(config, Mine).Validated();
-        using var host = await StartedAsync(akka => akka.AddHocon(config, HoconAddMode.Append).WithRemoting("127.0.0.1", node.Address.Port).WithReplication(Mine));
+        using var host = await StartedAsync(akka =>
+            akka.AddHocon(config, HoconAddMode.Append).WithRemoting("127.0.0.1", node.Address.Port)
+                .WithNodePart(ReplicationOptions.Read(config, Mine)));
 
         await ReadyAsync(host);
 
@@ -385,7 +390,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     {
         var port = Ports.Free();
 
-        var e = await Assert.ThrowsAsync<ConfigurationException>(() => StartedAsync(akka => akka.WithReplication(InCode(port))));
+        var e = await Assert.ThrowsAsync<ConfigurationException>(() => StartedAsync(akka => akka.WithNodePart(InCode(port))));
 
         Assert.Equal($"replication needs Akka.Remote: call WithRemoting(\"127.0.0.1\", {port})", e.Message);
     }
@@ -395,7 +400,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     {
         var ports = Ports.Free(2);
 
-        var e = await Assert.ThrowsAsync<ConfigurationException>(() => StartedAsync(akka => akka.WithRemoting("127.0.0.1", ports[1]).WithReplication(InCode(ports[0]))));
+        var e = await Assert.ThrowsAsync<ConfigurationException>(() => StartedAsync(akka => akka.WithRemoting("127.0.0.1", ports[1]).WithNodePart(InCode(ports[0]))));
 
         Assert.Equal($"actors.nodes.n1 = 127.0.0.1:{ports[0]}, but this system listens on 127.0.0.1:{ports[1]}: give Akka.Remote the same address", e.Message);
     }
@@ -407,7 +412,7 @@ public sealed class ReplicatedNodeTests : IDisposable
 
         var e = Assert.Throws<ConfigurationException>(() => system.GetReplication());
 
-        Assert.Equal("actor system 'plain' has no replication: call WithReplication(...) in AddAkka(...)", e.Message);
+        Assert.Equal("actor system 'plain' has no replication: call AddActors, or AddReplication beside AddAkka", e.Message);
     }
 
     public void Dispose() => _folder.Dispose();
@@ -444,9 +449,10 @@ public sealed class ReplicatedNodeTests : IDisposable
         options.AddGroup("own", () => new KeyValueMachine());
     };
 
-    private static Task<IHost> StartedAsync(Config config) => StartedAsync(services => services.AddReplicatedNode(config));
+    private static Task<IHost> StartedAsync(Config config) =>
+        StartedAsync(services => services.AddCheckedNode(config, ReplicationOptions.Read(config).Validated()));
 
-    private static Task<IHost> StartedAsync(Action<AkkaConfigurationBuilder> akka) => StartedAsync(services => services.AddAkka("demo", akka).AddReplication());
+    private static Task<IHost> StartedAsync(Action<AkkaConfigurationBuilder> akka) => StartedAsync(services => services.AddAkka("demo", akka).AddNodeServices());
 
     private static async Task<IHost> StartedAsync(Func<IServiceCollection, IServiceCollection> node)
     {

@@ -1,5 +1,7 @@
+using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.Persistence;
+using Actors.Persistence.Failover;
 using Actors.Tests.NodeTests;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
@@ -20,7 +22,7 @@ public sealed class ApplicationApiTests
         var clustering = new ClusterOptions { SeedNodes = [$"akka.tcp://shop@127.0.0.1:{node.Cluster[0]}"] };
         var extractor = HashCodeMessageExtractor.Create(maxNumberOfShards: 1, message => message as string);
         await node.StartWorkerAsync(akka => akka
-            .WithClustering(clustering).WithReplicationApi(node.Port).WithReplicatedPersistence().WithFastFailover()
+            .WithClustering(clustering).WithReplicationApi(node.Port).WithJournalPart().WithFeatures(new FailoverFeature(akka.Hocon()))
             .WithShardRegion<Echo>("echoes", _ => Props.Create<Echo>(), extractor, new ShardOptions()));
         var region = node.Service<ActorRegistry>().Get<Echo>();
         await Task.WhenAll(region.Ask<string>("ann", Limit), region.Ask<string>("bob", Limit), region.Ask<string>("eve", Limit));

@@ -135,7 +135,7 @@ public sealed class CatalogApiTests
         await using var old1 = new WebNode { Cluster = ports };
         await using var old2 = new WebNode { Name = "n2", Cluster = ports };
         await Task.WhenAll(new[] { old1, old2 }.Select(node => node.StartWorkerAsync(akka =>
-            akka.WithReplicationApi(node.Port).WithReplicatedPersistence().WithProjection<Totals>("totals", Source.All))));
+            akka.WithReplicationApi(node.Port).WithJournalPart().WithProjectionPart<Totals>("totals", Source.All))));
         await Task.WhenAll(old1.ReadyAsync(""), old2.ReadyAsync(""));
 
         await using var new1 = await ReleaseAsync(old1);
@@ -151,7 +151,7 @@ public sealed class CatalogApiTests
         {
             await old.StopAsync();
             var next = new WebNode { Name = old.Name, Cluster = old.Cluster, Replication = own => own.DataDirectory = old.FileOf("data") };
-            await next.StartWorkerAsync(akka => akka.WithReplicationApi(next.Port).WithReplicatedPersistence());
+            await next.StartWorkerAsync(akka => akka.WithReplicationApi(next.Port).WithJournalPart());
             await next.ReadyAsync("");
             return next;
         }

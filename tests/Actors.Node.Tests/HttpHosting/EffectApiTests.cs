@@ -28,11 +28,13 @@ public sealed class EffectApiTests : IAsyncLifetime, IDisposable
 
     public static TheoryData<Action<AkkaConfigurationBuilder>, string> Mistakes => new()
     {
-        { akka => akka.WithEffectHandler<Cards>("dairies"), "'dairies': there is no such group or keyspace" },
-        { akka => akka.WithEffectHandler<Cards>("wallets"), "Wallet emits no effects" },
-        { akka => akka.WithEffectHandler<Wallet>("diaries"), "must implement IEffectHandler<String> or IEffectHandler<String, String>" },
-        { akka => akka.WithEffectHandler<Mails>("diaries"), "Mails needs a HttpClient: add one to the services" },
-        { akka => akka.WithEffectHandler<Cards>("diaries").WithEffectHandler<Cards>("diaries"), "it appears twice" },
+        { akka => akka.WithFeatures(Handler<Cards>("dairies")), "'dairies': there is no such group or keyspace" },
+        { akka => akka.WithFeatures(Handler<Cards>("wallets")), "Wallet emits no effects" },
+        {
+            akka => akka.WithFeatures(Handler<Wallet>("diaries")),
+            "must implement IEffectHandler<String> or IEffectHandler<String, String>"
+        },
+        { akka => akka.WithFeatures(Handler<Cards>("diaries"), Handler<Cards>("diaries")), "it appears twice" },
     };
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -45,7 +47,7 @@ public sealed class EffectApiTests : IAsyncLifetime, IDisposable
     public async Task A_card_is_charged_and_an_operator_sees_and_drops_a_failing_effect_and_returns_stray_messages()
     {
         IReplication replication = null!;
-        await _node.StartWorkerAsync(akka => akka.WithReplicationApi(_node.Port).WithEffectHandler<Cards>("diaries")
+        await _node.StartWorkerAsync(akka => akka.WithReplicationApi(_node.Port).WithFeatures(Handler<Cards>("diaries"))
             .WithActors((system, _) => { replication = system.GetReplication(); }));
         var diaries = new TypedKeyspace<string, string>(replication.Keyspace("diaries"));
 
@@ -78,12 +80,22 @@ public sealed class EffectApiTests : IAsyncLifetime, IDisposable
     [Fact]
     public void A_setting_outside_its_range_is_refused_with_its_name()
     {
-        var akka = new AkkaConfigurationBuilder(new ServiceCollection(), "test");
-
-        var refusal = Assert.Throws<ConfigurationException>(() => akka.WithEffectHandler<Cards>("a", new() { ClaimTimeout = default }));
+        var refusal = Assert.Throws<ConfigurationException>(() => Handler<Cards>("a", new() { ClaimTimeout = default }));
 
         Assert.Equal("the effect handler for 'a': ClaimTimeout = 00:00:00 must be from 00:00:01 to 7 days", refusal.Message);
     }
+
+    [Fact]
+    public void A_handler_whose_service_is_missing_is_refused()
+    {
+        using var services = new ServiceCollection().BuildServiceProvider();
+
+        var refusal = Assert.Throws<ConfigurationException>(() => Handler<Mails>("diaries").RequireServices(services, Config.Empty));
+
+        Assert.Contains("Mails needs a HttpClient: add one to the services", refusal.Message);
+    }
+
+    private static EffectFeature Handler<THandler>(string name, EffectSettings? settings = null) => new(typeof(THandler), name, settings);
 
     private async Task<string> RunAsync(string line, int exitCode = 0)
     {

@@ -19,7 +19,7 @@ public sealed class HeldSpaceTests
     {
         await using var node = new WebNode();
         await node.StartWorkerAsync(akka =>
-            akka.WithReplicationApi(node.Port).WithReplicatedPersistence().WithProjection<Reader>("mails", Source.All));
+            akka.WithReplicationApi(node.Port).WithJournalPart().WithProjectionPart<Reader>("mails", Source.All));
         await node.ReadyAsync("");
         var system = node.Service<ActorSystem>();
         await UntilAsync(slice => slice.State is ProjectionState.Running);

@@ -136,7 +136,7 @@ internal sealed class WebNode : IAsyncDisposable, ILoggerProvider, ILogger
             .AddHocon("akka.stdout-loglevel = OFF", HoconAddMode.Prepend)
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
             .WithRemoting("127.0.0.1", Cluster[Name[1] - '1'])
-            .WithReplication(options =>
+            .WithNodePart(options =>
             {
                 (options.Cluster, options.Node, options.DataDirectory) = ("shop", Name, FileOf("data"));
                 foreach (var (index, port) in Cluster.Index())

@@ -1,3 +1,4 @@
+using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.TestKit;
@@ -129,35 +130,56 @@ public sealed class ExistingApplicationTests : IDisposable
         Assert.IsType<SplitBrainResolverProvider>(app.Cluster.DowningProvider);
     }
 
-    [Fact]
-    public async Task A_released_call_for_a_second_node_is_refused()
+    [Fact, Gate]
+    public async Task A_list_of_more_than_256_nodes_runs_on_the_remoting_of_the_application()
     {
-        await using var app = AppOf(Node, isFirst: false, akka => akka.WithDevelopmentNode());
+        // This node is the only member of the journal, and the others are only listed.
+        var others = Ports.Free(RootRules.MaxNodes).Select(port => $"Actors:Nodes:x{port}=127.0.0.1:{port}");
+        string[] settings =
+            ["Actors:Cluster=diary", "Actors:Node=n1", $"Actors:DataDirectory={_folder}", $"Actors:Nodes:n1=127.0.0.1:{_port}", .. others];
+        await using var app = AppOf(settings, isFirst: true, akka => akka.WithRemoting("127.0.0.1", _port), all =>
+            all.ConfigureJournal(group => group with { InitialMembers = [new("n1")], MinInView = 1 }));
 
-        Assert.StartsWith("the node is added twice", (await Assert.ThrowsAsync<ConfigurationException>(app.StartAsync)).Message);
+        await app.StartAsync();
+
+        Assert.Equal(["tea"], await WriteAsync(app.System));
+    }
+
+    [Fact, Gate]
+    public async Task A_node_ends_when_the_journal_has_remembered_entities_that_sharding_would_not_start()
+    {
+        await using (var earlier = AppWith("akka.cluster.sharding.remember-entities-store = eventsourced"))
+        {
+            await earlier.StartAsync();
+            await earlier["ann"].Ask(new Write("tea"), DiaryApp.Patience);
+        }
+
+        await using var app = AppWith("unused = on");
+        await app.StartAsync();
+
+        await app.LogsAsync("is refused, and ends: the journal has remembered entities of 'diaries'");
+        await app.Web.WaitForShutdownAsync().WaitAsync(DiaryApp.Patience);
+        Assert.Equal(1, Environment.ExitCode);
+        Environment.ExitCode = 0;
+
+        DiaryApp AppWith(string hocon) => AppOf(Node, isFirst: true, akka => akka.AddHocon(hocon, HoconAddMode.Prepend), all =>
+            all.AddEntity<Diary>("diaries", new ShardOptions { RememberEntities = true }));
     }
 
     // Akka.Hosting.TestKit builds its host like this.
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Hosts_of_tests_run_side_by_side_with_one_call(bool hasReleasedCalls)
+    [Fact]
+    public async Task Hosts_of_tests_run_side_by_side_with_one_call()
     {
         using var first = await StartAsync();
         using var second = await StartAsync();
 
         Assert.Equal(["tea"], await WriteAsync(first.Services.GetRequiredService<ActorSystem>()));
         Assert.Equal(["tea"], await WriteAsync(second.Services.GetRequiredService<ActorSystem>()));
-        Assert.Empty(Directory.GetFileSystemEntries(_folder));
         await Task.WhenAll(first.StopAsync(), second.StopAsync());
 
-        Task<IHost> StartAsync() => new HostBuilder().ConfigureServices(services => services.AddTestNode().AddAkka("test", akka =>
-        {
-            akka.AddHocon(Warnings.Settings, HoconAddMode.Prepend).WithRemoting("127.0.0.1", _port)
-                .WithClustering(new ClusterOptions { SeedNodes = ["akka.tcp://test@127.0.0.1:1"], MinimumNumberOfMembers = 3 });
-            if (hasReleasedCalls)
-                akka.WithDevelopmentNode(node => node.DataDirectory = _folder).WithReplicationApi(_port).WithReplicatedPersistence();
-        })).StartAsync();
+        Task<IHost> StartAsync() => new HostBuilder().ConfigureServices(services => services.AddTestNode().AddAkka("test", akka => akka
+            .AddHocon(Warnings.Settings, HoconAddMode.Prepend).WithRemoting("127.0.0.1", _port)
+            .WithClustering(new ClusterOptions { SeedNodes = ["akka.tcp://test@127.0.0.1:1"], MinimumNumberOfMembers = 3 }))).StartAsync();
     }
 
     [Fact]

@@ -46,7 +46,7 @@ public sealed class SkipInRollOutTests
         static void Declare(ActorsBuilder app) =>
             app.AddProjection<Reviews>("reviews", settings: new() { OnFailure = OnFailure.Skip, Retries = 0 });
 
-        static void DeclareType(ActorsBuilder app) => app.ConfigureAkka(akka => akka.WithNamedTypes<INewEvent>());
+        static void DeclareType(ActorsBuilder app) => app.ConfigureAkka(akka => akka.WithNamesOf<INewEvent>());
     }
 
     [Theory]

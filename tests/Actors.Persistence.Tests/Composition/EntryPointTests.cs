@@ -40,12 +40,6 @@ public sealed class EntryPointTests : IDisposable
     [InlineData("AddReplication", "test")]
     [InlineData("ImportFromSql", "node")]
     [InlineData("AddAkka", "test")]
-    [InlineData("WithReplicatedNode", "node")]
-    [InlineData("WithReplication", "node-without-address")]
-    [InlineData("WithReplication", "client-without-address")]
-    [InlineData("WithDevelopmentNode", "development")]
-    [InlineData("WithDevelopmentNode", "test")]
-    [InlineData("AddReplicatedNode", "node")]
     [InlineData("AddEdge", "node")]
     public async Task An_entry_point_keeps_its_settings_its_services_and_its_order_of_start_and_stop(string call, string kind)
     {
@@ -53,7 +47,7 @@ public sealed class EntryPointTests : IDisposable
         {
             if (kind is "tool")
                 builder.Services.AddSingleton(DesignTimeTools.NodeFor("a generator"));
-            Add(call, builder, hasDisk: !kind.StartsWith("client", StringComparison.Ordinal));
+            Add(call, builder);
             if (kind is "test")
                 builder.Services.AddTestNode();
         });
@@ -65,8 +59,6 @@ public sealed class EntryPointTests : IDisposable
 
     private static ActorsBuilder Declare(ActorsBuilder app) => app
         .AddEffectHandler<Mailer>("outbox").AddProjection<LineCount>("lines").AddEntity<Diary>("diaries").AddGroup<Outbox>("outbox");
-
-    private static void AddOutbox(ReplicationOptions options) => options.AddGroup("outbox", () => new Outbox());
 
     private string WithoutPlaces(string line) => _ports.Index()
         .Aggregate(line.Replace('\\', '/').Replace(_folder.Replace('\\', '/'), "FOLDER"), (text, port) =>
@@ -89,7 +81,7 @@ public sealed class EntryPointTests : IDisposable
         };
     }
 
-    private void Add(string call, WebApplicationBuilder builder, bool hasDisk)
+    private void Add(string call, WebApplicationBuilder builder)
     {
         var services = builder.Services;
         var config = builder.Configuration.GetActorsConfig()!;
@@ -100,9 +92,7 @@ public sealed class EntryPointTests : IDisposable
                 .AddAkka("diary", akka => _record.Mark(WithOwnCluster(akka), "own")),
             "ImportFromSql" => AddImport(builder),
             "AddAkka" => services.AddAkka("diary", akka => _record.Mark(akka, "own")),
-            "AddReplicatedNode" => services.AddReplicatedNode(config),
-            "AddEdge" => services.AddEdge(config.WithFallback("actors.edges.control = [n1, n2]")),
-            _ => services.AddReplication().AddAkka("diary", akka => MakeSingleCalls(call, akka, config, hasDisk)),
+            _ => services.AddEdge(config.WithFallback("actors.edges.control = [n1, n2]")),
         };
     }
 
@@ -114,28 +104,6 @@ public sealed class EntryPointTests : IDisposable
             .AddReplication(builder.Configuration, app => Declare(app).KeepAkkasWays().ImportFromSql(database.Source, options))
             .AddAkka("diary", akka => _record.Mark(akka, "own")
                 .AddHocon(database.Hocon(), HoconAddMode.Prepend).AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append));
-    }
-
-    private void MakeSingleCalls(string call, AkkaConfigurationBuilder akka, Config config, bool hasDisk)
-    {
-        _record.Mark(akka, "before-the-node");
-        _ = call switch
-        {
-            "WithReplicatedNode" => akka.WithReplicatedNode(config, AddOutbox),
-            "WithReplication" => WithOwnCluster(akka).WithReplication(WithOutbox(ReplicationOptions.Read(config))),
-            _ => akka.WithDevelopmentNode(options => WithOutbox(options).DataDirectory = $"{_folder}/data"),
-        };
-        _record.Mark(akka, "before-the-journal").WithReplicatedPersistence();
-        _record.Mark(akka, "before-the-rest").WithFastFailover().WithReplicatedLease().WithProjection<LineCount>("lines", Source.All);
-        if (hasDisk)
-            akka.WithEffectHandler<Mailer>("outbox").WithReplicationApi(_ports[1]);
-        _record.Mark(akka.WithReplicationProbes(), "last");
-
-        static ReplicationOptions WithOutbox(ReplicationOptions options)
-        {
-            AddOutbox(options);
-            return options;
-        }
     }
 
     private AkkaConfigurationBuilder WithOwnCluster(AkkaConfigurationBuilder akka) =>

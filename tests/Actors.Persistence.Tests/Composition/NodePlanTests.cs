@@ -73,24 +73,6 @@ public sealed class NodePlanTests
     }
 
     [Fact]
-    public async Task A_single_call_starts_no_later_call_before_the_callbacks_between_them()
-    {
-        await using var app = new DiaryApp("Production", [], builder => builder.Services.AddAkka("diary", akka => akka
-            .WithDevelopmentNode()
-            .WithReplicatedLease()
-            .WithActors((_, _) => _events.Enqueue("own"))
-            .WithReplicatedPersistence(group =>
-            {
-                _events.Enqueue("journal");
-                return group;
-            })).AddTestNode());
-
-        await app.StartAsync();
-
-        Assert.Equal(["own", "journal"], _events.Distinct());
-    }
-
-    [Fact]
     public async Task Threads_that_use_the_node_before_the_host_starts_get_a_whole_node_that_has_started_once()
     {
         await using var app = WithFeatures(new OneStep(NodeStage.Replication, _ => _events.Enqueue("start")));

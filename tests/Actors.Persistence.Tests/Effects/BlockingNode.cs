@@ -16,9 +16,8 @@ internal static class BlockingNode
     public static async Task RunAsync(string[] ways)
     {
         using var blocked = new CountdownEvent(Calls);
-        await using var fixture = await JournalFixture.StartAsync(
-            akka: akka => akka.WithEffectHandler<Mailer>("mails"),
-            options: options => options.AddKeyspace<Mailbox, string, long>("mails"),
+        await using var fixture = await MemoryApp.StartAsync(
+            declare: app => app.AddKeyspace<Mailbox>("mails").AddEffectHandler<Mailer>("mails"),
             services: services => services.AddSingleton(new Mailer(blocked)));
         var mails = fixture.Services.GetRequiredService<TypedKeyspace<string, long>>();
         var keys = Enumerable.Range(0, Calls).Select(key => mails.Of($"{key}")).ToList();

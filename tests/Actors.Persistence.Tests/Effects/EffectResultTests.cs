@@ -19,10 +19,9 @@ public sealed class EffectResultTests
     public async Task An_effect_with_a_bad_result_is_called_once_and_the_backlog_says_why(
         string result, string line, BacklogList list = BacklogList.Parked)
     {
-        var bank = new Bank();
-        await using var fixture = await JournalFixture.StartAsync(
-            akka: akka => akka.WithEffectHandler<Bank>("orders", new() { RetryAfter = TimeSpan.FromMilliseconds(1) }),
-            options: options => options.AddKeyspace<Order, Command, bool>("orders"),
+        var (bank, settings) = (new Bank(), new EffectSettings { RetryAfter = TimeSpan.FromMilliseconds(1) });
+        await using var fixture = await MemoryApp.StartAsync(
+            declare: app => app.AddKeyspace<Order>("orders").AddEffectHandler<Bank>("orders", settings),
             services: services => services.AddSingleton(bank));
         var admin = fixture.System.GetClusterAdmin();
 

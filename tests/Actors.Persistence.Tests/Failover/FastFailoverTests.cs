@@ -21,10 +21,10 @@ public sealed class FastFailoverTests
     [Fact, Gate]
     public async Task An_entity_answers_on_one_node_and_again_after_a_restart()
     {
-        await using var fixture = await JournalFixture.StartAsync(akka => WithEchoes(akka.WithFastFailover()));
+        await using var fixture = await MemoryApp.StartAsync(akka => WithEchoes(akka), MemoryApp.WithFailover);
         await Find<ShardRegion>(fixture).Ask<IActorRef>("self", Patience);
 
-        await fixture.RestartSystemAsync();
+        await fixture.RestartAsync();
 
         await Find<ShardRegion>(fixture).Ask<IActorRef>("self", Patience);
         await Eventually.TrueAsync("the check is healthy", () => FastFailover.Of(fixture.System).Health.Status is HealthStatus.Healthy);
@@ -47,21 +47,19 @@ public sealed class FastFailoverTests
     [Theory, Gate]
     [InlineData("akka.cluster.fast-failover.timeout = 1 s", "akka.cluster.fast-failover.timeout = 1 s is refused: write a time from 2 s")]
     [InlineData("akka.cluster.fast-failover.timeout = soon", "akka.cluster.fast-failover.timeout = soon is refused")]
-    [InlineData("akka.cluster.downing-provider-class = \"\"", "downing-provider-class was replaced: call WithFastFailover() after")]
-    [InlineData("akka.cluster.roles = [web]", "akka.cluster.roles was replaced")]
     public async Task A_setting_that_does_not_fit_fails_the_start_in_one_line(string hocon, string line)
     {
-        var start = JournalFixture.StartAsync(akka => akka.WithFastFailover().AddHocon(hocon, HoconAddMode.Prepend));
+        var start = MemoryApp.StartAsync(akka => akka.AddHocon(hocon, HoconAddMode.Prepend), MemoryApp.WithFailover);
 
         Assert.Contains(line, (await Assert.ThrowsAsync<ConfigurationException>(() => start)).Message);
     }
 
     [Fact]
-    public void The_call_keeps_the_resolver_and_the_roles_of_the_application()
+    public void It_keeps_the_resolver_and_the_roles_of_the_application()
     {
-        var builder = Builder().WithClustering(new ClusterOptions { Roles = ["web"] }).WithReplicatedPersistence();
+        var builder = Builder().WithClustering(new ClusterOptions { Roles = ["web"] }).WithJournalPart();
 
-        var config = builder.AddHocon("akka.cluster.downing-provider-class = \"\"", HoconAddMode.Prepend).WithFastFailover().Configuration;
+        var config = WithFailover(builder.AddHocon("akka.cluster.downing-provider-class = \"\"", HoconAddMode.Prepend)).Configuration;
 
         Assert.True(string.IsNullOrEmpty(config.Value.GetString(RosterDowning.ResolverKey)));
         Assert.Equal(
@@ -72,24 +70,25 @@ public sealed class FastFailoverTests
     public void The_application_can_restore_the_timeout_of_Akka_for_system_messages()
     {
         const string Key = "akka.remote.initial-system-message-delivery-timeout";
-        var builder = Builder().WithClustering().WithReplicatedPersistence().AddHocon($"{Key} = 3 m", HoconAddMode.Append);
+        var builder = Builder().WithClustering().WithJournalPart().AddHocon($"{Key} = 3 m", HoconAddMode.Append);
 
-        Assert.Equal(TimeSpan.FromMinutes(3), builder.WithFastFailover().Configuration.Value.GetTimeSpan(Key));
+        Assert.Equal(TimeSpan.FromMinutes(3), WithFailover(builder).Configuration.Value.GetTimeSpan(Key));
     }
 
     [Fact]
-    public void The_call_is_refused_before_the_clustering_or_the_journal_and_beside_another_default_mailbox()
+    public void It_is_refused_beside_another_default_mailbox()
     {
         var own = Builder().AddHocon("akka.actor.default-mailbox.mailbox-type = Mine", HoconAddMode.Prepend).WithClustering();
 
-        Assert.Throws<ConfigurationException>(Builder().WithReplicatedPersistence().WithFastFailover);
-        Assert.Throws<ConfigurationException>(Builder().WithClustering().WithFastFailover);
-        Assert.Contains("= Mine is", Assert.Throws<ConfigurationException>(own.WithReplicatedPersistence().WithFastFailover).Message);
+        Assert.Contains("= Mine is", Assert.Throws<ConfigurationException>(() => WithFailover(own)).Message);
     }
 
     private static AkkaConfigurationBuilder Builder() => new(new ServiceCollection(), "test");
 
-    private static IActorRef Find<TKey>(JournalFixture fixture) => ActorRegistry.For(fixture.System).Get<TKey>();
+    private static AkkaConfigurationBuilder WithFailover(AkkaConfigurationBuilder akka) =>
+        akka.WithFeatures(new FailoverFeature(akka.Hocon()));
+
+    private static IActorRef Find<TKey>(MemoryApp fixture) => ActorRegistry.For(fixture.System).Get<TKey>();
 
     private static AkkaConfigurationBuilder WithEchoes(AkkaConfigurationBuilder akka) => akka
         .WithShardRegion<ShardRegion>("echoes", _ => Props.Create<Echo>(), HashCodeMessageExtractor.Create(2, _ => "1"), new ShardOptions())

@@ -56,7 +56,7 @@ public sealed class GateTests
 
         _gates.Close();
         var answers = actors.ConvertAll(actor => AskAsync(actor, "self"));
-        await AskAsync(await AskAsync(fixture.ActorOf(kinds["priority"]), "child"), "self");
+        await AskAsync(await AskAsync(fixture.System.ActorOf(kinds["priority"]), "child"), "self");
 
         Assert.All(actors, actor => Assert.IsType<GatedQueue>(CellOf(actor).Mailbox!.MessageQueue));
         Assert.DoesNotContain(answers, answer => answer.IsCompleted);
@@ -119,7 +119,7 @@ public sealed class GateTests
     [Fact, Gate]
     public async Task The_health_check_names_a_region_whose_tree_the_gate_does_not_recognise()
     {
-        await using var fixture = await JournalFixture.StartAsync(akka => akka.WithFastFailover());
+        await using var fixture = await MemoryApp.StartAsync(declare: MemoryApp.WithFailover);
         var failover = FastFailover.Of(fixture.System);
         await Eventually.TrueAsync("the check is healthy", () => failover.Health.Status is HealthStatus.Healthy);
 
@@ -146,13 +146,13 @@ public sealed class GateTests
 
     private static Task<IActorRef> AskAsync(IActorRef actor, object what) => actor.Ask<IActorRef>(what, Patience);
 
-    private static Task<IActorRef> AskEntityAsync(JournalFixture fixture, string kind) =>
+    private static Task<IActorRef> AskEntityAsync(MemoryApp fixture, string kind) =>
         AskAsync(ActorRegistry.For(fixture.System).Get<ShardRegion>(), new ShardingEnvelope(kind, "self"));
 
-    private static Task<IActorRef> AskSingletonAsync(JournalFixture fixture, string kind)
+    private static Task<IActorRef> AskSingletonAsync(MemoryApp fixture, string kind)
     {
         var settings = ClusterSingletonProxySettings.Create(fixture.System);
-        return AskAsync(fixture.ActorOf(ClusterSingletonProxy.Props($"/user/{kind}", settings)), "self");
+        return AskAsync(fixture.System.ActorOf(ClusterSingletonProxy.Props($"/user/{kind}", settings)), "self");
     }
 
     private static ActorCell CellOf(IActorRef actor) => (ActorCell)((ActorRefWithCell)actor).Underlying;
@@ -160,10 +160,10 @@ public sealed class GateTests
     private void Open() => Array.ForEach([_gates.Entities, _gates.Singletons], gate => gate.OpenUntil(TimeSpan.MaxValue));
 
     /// <summary>Each kind of actor is an entity and a singleton with that name.</summary>
-    private Task<JournalFixture> StartAsync(Dictionary<string, Props> kinds)
+    private Task<MemoryApp> StartAsync(Dictionary<string, Props> kinds)
     {
         Open();
-        return JournalFixture.StartAsync(akka =>
+        return MemoryApp.StartAsync(akka =>
         {
             var extractor = HashCodeMessageExtractor.Create(2, _ => null);
             akka.AddSetup(_gates).WithShardRegion<ShardRegion>("echoes", kind => kinds[kind], extractor, new ShardOptions());

@@ -71,10 +71,10 @@ public sealed class HandOffTests
         fixture.System.Stop(await second);      // the region's shutdown would wait for it
     }
 
-    private Task<JournalFixture> StartAsync() =>
-        JournalFixture.StartAsync(akka => akka.AddSetup(_losses).AddHocon(Hocon, HoconAddMode.Prepend).WithFastFailover());
+    private Task<MemoryApp> StartAsync() =>
+        MemoryApp.StartAsync(akka => akka.AddSetup(_losses).AddHocon(Hocon, HoconAddMode.Prepend), MemoryApp.WithFailover);
 
-    private IActorRef StartRegion(JournalFixture fixture, object stopMessage)
+    private IActorRef StartRegion(MemoryApp fixture, object stopMessage)
     {
         var sharding = ClusterSharding.Get(fixture.System);
         var settings = ClusterShardingSettings.Create(fixture.System).WithStateStoreMode(StateStoreMode.DData);

@@ -39,7 +39,7 @@ public sealed class ImportSwitchTests : SqlNode
         var seen = new Seen();
         Services = services => services.AddSingleton(seen);
         await FillAsync("cart", 3);
-        Features = akka => akka.WithProjection<Recorder>("recorder", Projections.Source.All, new() { AcceptGaps = true });
+        Features = akka => akka.WithProjectionPart<Recorder>("recorder", Projections.Source.All, new() { AcceptGaps = true });
         await StartAsync(Follow, $"{Timeout} = 1 s");
         await WriteAsync(Sql, "cart", 4, 2);
         await Eventually.TrueAsync(
@@ -179,7 +179,7 @@ public sealed class ImportSwitchTests : SqlNode
         await StartAsync(Follow, settings);
         await ShowAsync($"{sharding.Journal} is another SQL journal");
 
-        Features = akka => akka.WithSqlImport(other.Source, new() { Switch = true, Source = sharding, Group = "persistence.sharding" });
+        Features = akka => WithImport(akka, other.Source, new() { Switch = true, Source = sharding, Group = "persistence.sharding" });
         await StartAsync(Switch, settings);
         var remembered = Client(sharding with { SnapshotStore = Sql.SnapshotStore });
         Assert.Equal(

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Actors.Hosting;
 using Actors.Hosting.Journals;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Import;
@@ -32,11 +33,14 @@ public abstract class SqlNode : JournalNode
     /// <param name="import">Null for a start without an import.</param>
     protected async Task StartAsync(SqlImportOptions? import, string settings = "", bool joins = true, string data = "n1")
     {
-        More = akka => Features(import is null ? akka : akka.WithSqlImport(Standby ?? Database.Source, import));
+        More = akka => Features(import is null ? akka : WithImport(akka, Standby ?? Database.Source, import));
         await StartAsync(settings: $"{Database.Hocon()}\n{settings}", data: data);
         if (joins)
             await Cluster.Get(Sys).JoinAsync(Cluster.Get(Sys).SelfAddress);
     }
+
+    protected static AkkaConfigurationBuilder WithImport(AkkaConfigurationBuilder akka, DbDataSource database, SqlImportOptions options) =>
+        akka.WithFeatures(new ImportFeature(database, options, NodePlan.Of(akka), akka.Hocon()));
 
     private protected Task ReachAsync(string state) => Eventually.TrueAsync($"the import is {state}", () => Report.State == state);
 

@@ -12,7 +12,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Persistence.Tests.NamedTypes;
 
-/// <summary>What <c>WithNamedTypes</c> refuses at the start.</summary>
+/// <summary>Which named types are refused at the start.</summary>
 public sealed class DeclarationTests
 {
     private readonly AkkaConfigurationBuilder _akka = new(new ServiceCollection(), "test");
@@ -20,7 +20,7 @@ public sealed class DeclarationTests
     [Fact]
     public async Task Two_types_with_one_name_fail_the_start_of_the_host()
     {
-        var starting = JournalFixture.StartAsync(akka => akka.WithNamedTypes<ITwins>());
+        var starting = MemoryApp.StartAsync(akka => akka.WithNamesOf<ITwins>());
         var error = await Assert.ThrowsAsync<ConfigurationException>(() => starting);
 
         Assert.Equal($"{typeof(First)} and {typeof(Second)} both have the name 'same': give the newer one another name", error.Message);
@@ -29,19 +29,10 @@ public sealed class DeclarationTests
     [Fact]
     public void Names_must_also_differ_between_calls()
     {
-        _akka.WithNamedTypes<First>().WithNamedTypes<First>();
+        _akka.WithNamesOf<First>().WithNamesOf<First>();
 
         Assert.Contains("both have the name 'same'", RefusalOf<Second>());
         Assert.Contains("is listed as 'same' and as 'other'", RefusalOf<IOtherName>());
-    }
-
-    [Fact]
-    public void A_list_needs_named_types_that_derive_from_its_base()
-    {
-        Assert.Contains("lists no types", RefusalOf<IDisposable>());
-        Assert.Contains("has no name for", RefusalOf<INameless>());
-        Assert.Contains("does not derive from it", RefusalOf<IUnrelated>());
-        Assert.Contains("has no instances", RefusalOf<IListsAbstract>());
     }
 
     [Theory]
@@ -101,16 +92,6 @@ public sealed class DeclarationTests
         RefusalOf<First>(names => names.AddFormerName<First>("Shop.Added").AddFormerName<Second>("Shop.Added")));
 
     [Fact]
-    public async Task A_later_setup_of_the_fallback_that_would_drop_the_former_names_fails_the_start()
-    {
-        var error = await Assert.ThrowsAnyAsync<Exception>(() => JournalFixture.StartAsync(akka => akka
-            .WithNamedTypes<First>(names => names.AddFormerName<First>("Shop.Added"))
-            .AddSetup(NewtonSoftJsonSerializerSetup.Create(_ => { }))));
-
-        Assert.Contains("add it before WithNamedTypes", error.Message);
-    }
-
-    [Fact]
     public void No_two_serializers_of_the_packages_have_one_number()
     {
         var numbers = new[] { typeof(ActorsConfig), typeof(NamedTypeOptions), typeof(ReplicatedJournal) }
@@ -128,7 +109,7 @@ public sealed class DeclarationTests
         new Hosting.NamedTypes.Declarations().Add([("holder", typeof(Holder<>).MakeGenericType(member))], new NamedTypeOptions());
 
     private string RefusalOf<TBase>(Action<NamedTypeOptions>? configure = null) =>
-        Assert.Throws<ConfigurationException>(() => _akka.WithNamedTypes<TBase>(configure)).Message;
+        Assert.Throws<ConfigurationException>(() => _akka.WithNamesOf<TBase>(configure)).Message;
 
     [JsonDerivedType(typeof(First), "same"), JsonDerivedType(typeof(Second), "same")]
     private interface ITwins;
@@ -136,17 +117,8 @@ public sealed class DeclarationTests
     [JsonDerivedType(typeof(First), "other")]
     private interface IOtherName;
 
-    [JsonDerivedType(typeof(First))]
-    private interface INameless;
-
-    [JsonDerivedType(typeof(First), "first")]
-    private interface IUnrelated;
-
-    [JsonDerivedType(typeof(Shape), "shape")]
-    private interface IListsAbstract;
-
     [JsonDerivedType(typeof(First), "same")]
-    public record First : ITwins, IOtherName, INameless;
+    public record First : ITwins, IOtherName;
 
     [JsonDerivedType(typeof(Second), "same")]
     public record Second : ITwins;
@@ -156,7 +128,7 @@ public sealed class DeclarationTests
     public sealed record Tree(Tree[] Children);
 
     [JsonDerivedType(typeof(Circle), "circle")]
-    public abstract record Shape : IListsAbstract;
+    public abstract record Shape;
 
     public sealed record Circle(int Radius) : Shape;
 

@@ -46,7 +46,7 @@ public sealed class LossTests : IAsyncLifetime
     [Fact]
     public async Task A_certain_loss_is_refused_by_default_and_other_values_of_its_type_are_written()
     {
-        var serialization = (await StartAsync(akka => akka.WithNamedTypes<Event>())).Serialization;
+        var serialization = (await StartAsync(akka => akka.WithNamesOf<Event>())).Serialization;
 
         Assert.All(Losses, loss =>
             Assert.Contains(loss.Line, Assert.Throws<SerializationException>(() => serialization.Serialize(loss.Value)).Message));
@@ -57,7 +57,7 @@ public sealed class LossTests : IAsyncLifetime
     [Fact]
     public async Task A_doubt_is_logged_once_and_its_values_are_written()
     {
-        var serialization = (await StartAsync(akka => akka.WithNamedTypes<Visit>().WithNamedTypes<State>())).Serialization;
+        var serialization = (await StartAsync(akka => akka.WithNamesOf<Visit>().WithNamesOf<State>())).Serialization;
         Assert.Contains("Login.Password is written in spite of", Assert.Single(_warnings.Lines));
 
         for (var i = 0; i < 3; i++)
@@ -69,7 +69,7 @@ public sealed class LossTests : IAsyncLifetime
     [Fact]
     public async Task The_strict_mode_only_warns_of_a_comparer_and_accepts_a_member_that_the_options_call_derived()
     {
-        var system = await StartAsync(akka => akka.WithNamedTypes<State>(names => names.AddDerived<Cached>("_upper").Strict = true));
+        var system = await StartAsync(akka => akka.WithNamesOf<State>(names => names.AddDerived<Cached>("_upper").Strict = true));
 
         var tags = ImmutableHashSet.Create(StringComparer.OrdinalIgnoreCase, "a");
         system.Serialization.Serialize(new State { Cached = Used("a"), Tags = tags });
@@ -83,7 +83,7 @@ public sealed class LossTests : IAsyncLifetime
     {
         var rounding = new AsText<DateTime>(text => DateTime.Parse(text, provider: null));
         var codec = new JsonCodec(new JsonSerializerOptions { Converters = { rounding } });
-        var system = await StartAsync(akka => akka.WithNamedTypes<State>(names => names.Codec = codec));
+        var system = await StartAsync(akka => akka.WithNamesOf<State>(names => names.Codec = codec));
 
         system.Serialization.Serialize(new State { Time = DateTime.UnixEpoch.AddTicks(1) });
 
@@ -95,8 +95,8 @@ public sealed class LossTests : IAsyncLifetime
     {
         var before = (await StartAsync(_ => { })).Serialization;
         var trying = (await StartAsync(akka => akka
-            .WithNamedTypes<Event>(names => names.ReadOnly = true)
-            .WithNamedTypes<State>(names => (names.ReadOnly, names.Strict) = (true, true)))).Serialization;
+            .WithNamesOf<Event>(names => names.ReadOnly = true)
+            .WithNamesOf<State>(names => (names.ReadOnly, names.Strict) = (true, true)))).Serialization;
         _warnings.Lines.Clear();
         (object Value, string Line)[] values = [.. Losses, (new State { Cached = Used("secret") }, "Cached._upper is not written")];
 
@@ -111,10 +111,10 @@ public sealed class LossTests : IAsyncLifetime
     [Fact]
     public async Task Only_the_first_step_names_a_member_that_just_the_new_form_ignores()
     {
-        await StartAsync(akka => akka.WithNamedTypes<Ranked>(names => names.Strict = true));
+        await StartAsync(akka => akka.WithNamesOf<Ranked>(names => names.Strict = true));
         Assert.Empty(_warnings.Lines);
 
-        await StartAsync(akka => akka.WithNamedTypes<Ranked>(names => (names.ReadOnly, names.Strict) = (true, true)));
+        await StartAsync(akka => akka.WithNamesOf<Ranked>(names => (names.ReadOnly, names.Strict) = (true, true)));
 
         Assert.Contains("Ranked.Rank is stored by Newtonsoft.Json", Assert.Single(_warnings.Lines));
     }
@@ -123,8 +123,8 @@ public sealed class LossTests : IAsyncLifetime
     public async Task The_first_step_says_when_it_sees_only_the_values_of_the_journal()
     {
         var system = await StartAsync(akka => akka
-            .WithNamedTypes<State>(names => names.ReadOnly = true)
-            .AddSetup(NewtonSoftJsonSerializerSetup.Create(_ => { })));
+            .WithNamesOf<State>(names => names.ReadOnly = true)
+            .AddHocon("akka.actor.serialization-bindings { \"System.Object\" = bytes }", HoconAddMode.Prepend));
         Assert.Contains("tries only the values of the replicated journal", Assert.Single(_warnings.Lines));
 
         new PayloadCodec(system, serializer: null).Encode(new State { Cached = Used("a") });
@@ -135,7 +135,7 @@ public sealed class LossTests : IAsyncLifetime
     [Fact]
     public async Task The_bytes_of_the_last_release_keep_their_meaning()
     {
-        var system = await StartAsync(akka => akka.WithNamedTypes<State>());
+        var system = await StartAsync(akka => akka.WithNamesOf<State>());
         var stored = """{"Tags":["\u044F\u003C"],"Big":{"IsPowerOfTwo":false,"IsZero":true,"IsOne":false,"IsEven":true,"Sign":0}}"""u8;
 
         var state = Assert.IsType<State>(system.Serialization.Deserialize(stored.ToArray(), 1650, "state"));

@@ -52,16 +52,15 @@ internal sealed class RollOutNode(IServiceProvider services, string run)
         var answers = Console.Out;
         Console.SetOut(Console.Error);
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddReplication().AddAkka("shop", akka =>
+        builder.Services.AddReplication(builder.Configuration, app => app.KeepAkkasWays().AddProjection<Total>("total"));
+        builder.Services.AddAkka("shop", akka =>
         {
             if (stage is not Stage.WithoutCall)
-                akka.WithNamedTypes<IMessage>(names => names.ReadOnly = stage is Stage.Reading);
+                akka.WithNamesOf<IMessage>(names => names.ReadOnly = stage is Stage.Reading);
             var extractor = HashCodeMessageExtractor.Create(Carts, _ => null);      // sharding opens its envelopes itself
             var sharding = new ShardOptions { StateStoreMode = StateStoreMode.DData };
-            akka.WithReplicatedNode(config)
-                .WithReplicatedPersistence()
-                .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), extractor, sharding)
-                .WithProjection<Total>("total", Source.All);
+            akka.AddHocon(config, HoconAddMode.Prepend)
+                .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), extractor, sharding);
         });
         using var host = builder.Build();
         await host.StartAsync();

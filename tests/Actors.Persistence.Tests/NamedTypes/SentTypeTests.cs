@@ -100,7 +100,7 @@ public sealed class SentTypeTests : IAsyncLifetime
             .AddHocon(ActorsConfig.Default, HoconAddMode.Append)
             .AddHocon(ClusterSharding.DefaultConfig(), HoconAddMode.Append)
             .WithRemoting("127.0.0.1", 0)
-            .WithNamedTypes<TBase>());
+            .WithNamesOf<TBase>());
         _hosts.Add(builder.Build());
         await _hosts[^1].StartAsync();
         return _hosts[^1].Services.GetRequiredService<ActorSystem>();

@@ -24,7 +24,7 @@ public sealed class StoredTypeTests : JournalNode
     [Fact, Gate]
     public async Task An_operator_sees_the_declared_name_and_plain_JSON()
     {
-        await StartAsync(akka => akka.WithNamedTypes<IStored>());
+        await StartAsync(akka => akka.WithNamesOf<IStored>());
         await AppendAsync(1, new Ordered(Tea));
         await SaveAsync(new Basket([Tea], new() { ["a"] = [Tea] }));
 
@@ -38,7 +38,7 @@ public sealed class StoredTypeTests : JournalNode
     {
         await StartAsync(_ => { });
         await AppendAsync(1, new Ordered(Tea));
-        await StartAsync(akka => akka.WithNamedTypes<IStored>(names => names.ReadOnly = true));
+        await StartAsync(akka => akka.WithNamesOf<IStored>(names => names.ReadOnly = true));
         await AppendAsync(2, new Ordered(Tea));
 
         var without = await StoredAsync(RecordKind.Event);
@@ -50,10 +50,10 @@ public sealed class StoredTypeTests : JournalNode
     [Fact, Gate]
     public async Task The_way_back_ends_at_the_first_roll_out()
     {
-        await StartAsync(akka => akka.WithNamedTypes<IStored>());
+        await StartAsync(akka => akka.WithNamesOf<IStored>());
         await AppendAsync(1, new Ordered(Tea));
 
-        await StartAsync(akka => akka.WithNamedTypes<IStored>(names => names.ReadOnly = true));
+        await StartAsync(akka => akka.WithNamesOf<IStored>(names => names.ReadOnly = true));
         Assert.Equal([new Ordered(Tea)], await EventsAsync());
 
         await StartAsync(_ => { });
@@ -71,7 +71,7 @@ public sealed class StoredTypeTests : JournalNode
         await Client(plugins).WriteAsync([new Persistent(new Before.Added(old), 1, "cart")], after: 0);
         await Client(plugins).SaveIfNewerAsync(SnapshotOf(new Before.State([old], new() { ["a"] = [old] })));
 
-        await StartAsync(akka => akka.WithNamedTypes<IStored>(names => names
+        await StartAsync(akka => akka.WithNamesOf<IStored>(names => names
             .AddFormerName<Ordered>(typeof(Before.Added).FullName!)
             .AddFormerName<Basket>(typeof(Before.State).FullName!)
             .AddFormerName<Line>(typeof(Before.Position).FullName!)));
@@ -98,8 +98,8 @@ public sealed class StoredTypeTests : JournalNode
         var hasOwnSetupRun = false;
         await StartAsync(akka => akka
             .AddSetup(NewtonSoftJsonSerializerSetup.Create(_ => hasOwnSetupRun = true))
-            .WithNamedTypes<IStored>(names => names.AddFormerName<Basket>("Shop.Cart+State"))
-            .WithNamedTypes<IFewer>(names => names.AddFormerName<Line>("Shop.Line")));
+            .WithNamesOf<IStored>(names => names.AddFormerName<Basket>("Shop.Cart+State"))
+            .WithNamesOf<IFewer>(names => names.AddFormerName<Line>("Shop.Line")));
 
         var basket = Assert.IsType<Basket>(Sys.Serialization.Deserialize(Encoding.UTF8.GetBytes(stored), Fallback, ""));
 
@@ -110,7 +110,7 @@ public sealed class StoredTypeTests : JournalNode
     [Fact, Gate]
     public async Task The_fallback_does_not_write_a_class_that_would_be_read_as_another()
     {
-        await StartAsync(akka => akka.WithNamedTypes<IStored>(names => names.AddFormerName<Line>(typeof(Before.Position).FullName!)));
+        await StartAsync(akka => akka.WithNamesOf<IStored>(names => names.AddFormerName<Line>(typeof(Before.Position).FullName!)));
 
         var error = Assert.Throws<SerializationException>(() => Sys.Serialization.Serialize(new Before.Position("tea", 1, 1)));
 
@@ -120,11 +120,11 @@ public sealed class StoredTypeTests : JournalNode
     [Fact, Gate]
     public async Task An_event_with_an_unknown_name_is_unreadable_until_it_is_skipped()
     {
-        await StartAsync(akka => akka.WithNamedTypes<IStored>());
+        await StartAsync(akka => akka.WithNamesOf<IStored>());
         await AppendAsync(1, new Basket([], []));
         await AppendAsync(2, new Ordered(Tea));
 
-        await StartAsync(akka => akka.WithNamedTypes<IFewer>());
+        await StartAsync(akka => akka.WithNamesOf<IFewer>());
 
         Assert.Contains("event 1 of 'cart' cannot be read: no type has the name 'basket' on this node", await FailureAsync());
         var query = await Assert.ThrowsAsync<SerializationException>(() => AllAsync(Queries.CurrentAllEvents(Offset.NoOffset())));
@@ -137,7 +137,7 @@ public sealed class StoredTypeTests : JournalNode
     [Fact, Gate]
     public async Task A_value_that_would_lose_data_or_has_no_name_is_not_stored()
     {
-        await StartAsync(akka => akka.WithNamedTypes<IStored>());
+        await StartAsync(akka => akka.WithNamesOf<IStored>());
         var lossy = new Lossy();
         lossy.Add();
 
@@ -152,7 +152,7 @@ public sealed class StoredTypeTests : JournalNode
     [Fact, Gate]
     public async Task The_codec_of_the_options_writes_and_reads()
     {
-        await StartAsync(akka => akka.WithNamedTypes<IStored>(names => names.Codec = new JsonCodec(JsonSerializerOptions.Web)));
+        await StartAsync(akka => akka.WithNamesOf<IStored>(names => names.Codec = new JsonCodec(JsonSerializerOptions.Web)));
         await AppendAsync(1, new Ordered(Tea));
 
         Assert.Equal("""{"line":{"item":"tea","count":2,"price":1.5}}""", (await StoredAsync(RecordKind.Event)).Json);

@@ -14,18 +14,12 @@ internal static class RenamedAkkaNode
 {
     public const string Command = "renamed-akka";
     public const string WithoutEntities = "WithoutEntities=true";
-    public const string WithSingleCalls = "WithSingleCalls=true";
 
     public static async Task RunAsync(string[] settings)
     {
         var hasEntities = !settings.Contains(WithoutEntities);
         await using var app = new DiaryApp("Production", settings, builder =>
-        {
-            if (settings.Contains(WithSingleCalls))
-                AddSingleCalls(builder);
-            else
-                builder.AddActors("diary", all => _ = hasEntities ? all.AddEntity<Diary>("diaries") : all);
-        });
+            builder.AddActors("diary", all => _ = hasEntities ? all.AddEntity<Diary>("diaries") : all));
         if (await Record.ExceptionAsync(app.StartAsync) is { } refusal)
         {
             Console.WriteLine(refusal is ConfigurationException ? $"refused: {refusal.Message}" : $"{refusal}");
@@ -42,8 +36,4 @@ internal static class RenamedAkkaNode
         foreach (var (_, text) in app.Log.Where(line => line.Level >= LogLevel.Warning))
             Console.WriteLine($"logged: {text}");
     }
-
-    private static void AddSingleCalls(WebApplicationBuilder builder) => builder.Services.AddAkka("diary", akka => akka
-        .WithReplicatedNode(builder.Configuration.GetActorsConfig()!, options => options.NeedsGroup = false)
-        .WithReplicatedPersistence());
 }

@@ -103,14 +103,6 @@ public sealed class RenamedAkkaTests(ITestOutputHelper output) : IDisposable
         Assert.StartsWith($"{VersionNames.OfAkka} lacks ShardRegion._coordinator", Assert.Single(error.Split('\n')));
     }
 
-    [LongFact]
-    public async Task A_process_that_makes_the_single_calls_is_refused_too()
-    {
-        var lines = await RunOnAsync(Without("Mailbox.<MessageQueue>k__BackingField"), RenamedAkkaNode.WithSingleCalls);
-
-        Assert.Contains(lines, line => line.StartsWith($"refused: {VersionNames.OfAkka} lacks Mailbox.", StringComparison.Ordinal));
-    }
-
     [LongTheory]
     [InlineData("ShardRegion._coordinator", Override)]
     [InlineData("Remoting._endpointManager")]

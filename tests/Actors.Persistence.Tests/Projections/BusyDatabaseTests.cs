@@ -40,7 +40,7 @@ public sealed class BusyDatabaseTests : ProjectionNode
     private async Task ProjectAsync(BusyDatabase database)
     {
         Services = services => services.AddSingleton(database);
-        More = akka => akka.WithProjection<Numbers>(Name, Source.All, new() { Retries = 0, OnFailure = OnFailure.Skip });
+        More = akka => akka.WithProjectionPart<Numbers>(Name, Source.All, new() { Retries = 0, OnFailure = OnFailure.Skip });
         await StartAsync();
     }
 

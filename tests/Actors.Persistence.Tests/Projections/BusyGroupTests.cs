@@ -16,7 +16,7 @@ public sealed class BusyGroupTests : ProjectionNode
         var calls = new Calls();
         var settings = new ProjectionSettings { Retries = 0, BatchSize = 1, OnFailure = OnFailure.Skip };
         Services = services => services.AddSingleton(calls);
-        More = akka => akka.WithProjection<Caller>(Name, Source.All, settings);
+        More = akka => akka.WithProjectionPart<Caller>(Name, Source.All, settings);
         calls.Failures[1] = Outcome.Overloaded;
         calls.Failures[2] = Outcome.Expired;
         calls.Failures[3] = Outcome.Unavailable;

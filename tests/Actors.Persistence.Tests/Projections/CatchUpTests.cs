@@ -16,14 +16,14 @@ public sealed class CatchUpTests : ProjectionNode
 
     private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(2);
 
-    private IReplicatedGroup Group => new RequiredGroup<Counts>(Sys).Group;
+    private IReplicatedGroup Group => GroupOf<Counts>();
 
     [Fact]
     public async Task The_first_answer_of_a_new_and_of_a_rebuilt_projection_is_complete()
     {
         await StartAsync(groups: 2);
         await WriteTenAsync(1, 60);
-        More = akka => akka.WithProjection<Counts>(Name, Source.All, new() { Slices = 3, BatchSize = 3 });
+        More = akka => akka.WithProjectionPart<Counts>(Name, Source.All, new() { Slices = 3, BatchSize = 3 });
         await StartAsync(groups: 2);
 
         Assert.Equal(600, await CountAsync(Limit));
@@ -54,7 +54,7 @@ public sealed class CatchUpTests : ProjectionNode
     [Fact, Gate]
     public async Task A_projection_that_has_caught_up_once_answers_while_it_is_behind()
     {
-        More = akka => akka.WithProjection<Counts>(Name, Source.All, Hasty);
+        More = akka => akka.WithProjectionPart<Counts>(Name, Source.All, Hasty);
         await StartAsync();
         Assert.Equal(0, await CountAsync(Limit));
         await WriteWithPoisonAsync();
@@ -82,7 +82,7 @@ public sealed class CatchUpTests : ProjectionNode
     [Fact, Gate]
     public async Task The_late_mark_of_a_stale_instance_goes_without_a_new_event()
     {
-        More = akka => akka.WithProjection<Counts>(Name, Source.All);
+        More = akka => akka.WithProjectionPart<Counts>(Name, Source.All);
         await StartAsync();
         await CountAsync(Limit);
 
@@ -95,7 +95,7 @@ public sealed class CatchUpTests : ProjectionNode
     {
         await StartAsync();
         await WriteWithPoisonAsync();
-        More = akka => akka.WithProjection<Counts>(Name, Source.All, Hasty);
+        More = akka => akka.WithProjectionPart<Counts>(Name, Source.All, Hasty);
         await StartAsync();
         await SliceAsync(slice => slice.State is ProjectionState.Stopped);
     }

@@ -176,7 +176,7 @@ public sealed class DatabaseProjectionTests : ProjectionNode
     {
         _database = database;
         Services = services => services.AddSingleton(database);
-        More = akka => akka.WithProjection<Lines>(Name, Source.All, settings);
+        More = akka => akka.WithProjectionPart<Lines>(Name, Source.All, settings);
         return ScalarAsync("CREATE TABLE lines (line text CHECK (line NOT LIKE 'bad%'))");
     }
 

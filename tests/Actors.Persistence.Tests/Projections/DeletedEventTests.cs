@@ -14,9 +14,9 @@ public sealed class DeletedEventTests : ProjectionNode
 {
     private const string Secret = "street-and-birthday";
 
-    public DeletedEventTests() => More = akka => akka.WithProjection<EventCounter>(Name, Source.All);
+    public DeletedEventTests() => More = akka => akka.WithProjectionPart<EventCounter>(Name, Source.All);
 
-    private TypedGroup<string, long> Model => new(new RequiredGroup<EventCounter>(Sys).Group);
+    private TypedGroup<string, long> Model => new(GroupOf<EventCounter>());
 
     [Fact, Gate]
     public async Task A_projection_gets_them_after_a_restart_but_a_query_does_not_and_a_rebuild_stops()
@@ -38,7 +38,7 @@ public sealed class DeletedEventTests : ProjectionNode
     [InlineData("1 s")]
     public async Task A_projection_that_accepts_gaps_says_that_it_has_missed_them_when_their_time_is_up(string time)
     {
-        More = akka => akka.WithProjection<EventCounter>(Name, Source.All, new() { AcceptGaps = true });
+        More = akka => akka.WithProjectionPart<EventCounter>(Name, Source.All, new() { AcceptGaps = true });
         await DeleteBehindItsBackAsync($"akka.persistence.journal.replicated.keep-deleted-events = {time}");
         await UntilAsync(KeptAsync, count => count == 0);
 
@@ -79,8 +79,8 @@ public sealed class DeletedEventTests : ProjectionNode
         await StartAsync();
         await WriteAsync("a", 1, 3);
         await (await JournalAsync("a")).DeleteAsync("a", 3);
-        More = akka => akka.WithProjection<EventCounter>(Name, Source.All)
-            .WithProjection<Reader>("recent", Source.All, new() { StartFrom = StartFrom.Now });
+        More = akka => akka.WithProjectionPart<EventCounter>(Name, Source.All)
+            .WithProjectionPart<Reader>("recent", Source.All, new() { StartFrom = StartFrom.Now });
 
         await StartAsync();
 

@@ -12,12 +12,12 @@ public sealed class FullDiskProjectionTests : ProjectionNode
 {
     private const long MoreThanAnyDisk = 1L << 50;
 
-    private TypedGroup<string, long> Model => new(new RequiredGroup<Counts>(Sys).Group);
+    private TypedGroup<string, long> Model => new(GroupOf<Counts>());
 
     [Fact, Gate]
     public async Task On_a_full_disk_a_lease_works_and_a_projection_waits_without_skipping()
     {
-        More = akka => akka.WithReplicatedLease().WithProjection<Counts>(Name, Source.All, Hasty with { OnFailure = OnFailure.Skip });
+        More = akka => akka.WithReplicatedLease().WithProjectionPart<Counts>(Name, Source.All, Hasty with { OnFailure = OnFailure.Skip });
         await StartAsync();
         await SliceAsync(slice => slice.State is ProjectionState.Running);
         await Admin.PauseAsync(Name);
@@ -41,7 +41,7 @@ public sealed class FullDiskProjectionTests : ProjectionNode
     [Fact, Gate]
     public async Task The_last_of_the_reserve_takes_no_deletion_while_a_projection_holds_deleted_events()
     {
-        More = akka => akka.WithProjection<Counts>(Name, Source.All);
+        More = akka => akka.WithProjectionPart<Counts>(Name, Source.All);
         await StartAsync();
         await SliceAsync(slice => slice.State is ProjectionState.Running);
         await Admin.PauseAsync(Name);

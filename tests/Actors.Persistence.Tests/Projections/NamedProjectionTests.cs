@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using static Actors.Persistence.Tests.JournalFixtureTests;
+using static Actors.Persistence.Tests.PluginOptionsTests;
 
 namespace Actors.Persistence.Tests;
 
@@ -93,18 +93,10 @@ public sealed class NamedProjectionTests : IAsyncLifetime
     {
         var builder = WebApplication.CreateSlimBuilder(["--urls=http://127.0.0.1:0", "--environment=Development"]);
         builder.Logging.ClearProviders();
-        builder.Services.AddReplication().AddAkka("test", akka => akka
-            .AddHocon("akka.loglevel = OFF", HoconAddMode.Prepend)
-            .WithRemoting("127.0.0.1", 0)
-            .WithClustering()
-            .WithReplication(options =>
-            {
-                (options.Cluster, options.Node, options.DataDirectory) = ("test", "n1", _folder);
-                options.Nodes["n1"] = ReplicationOptions.FromCluster;
-            })
-            .WithReplicatedPersistence()
-            .WithProjection<ItemCount>("old", Source.All)
-            .WithProjection<ItemCount>("new", Source.All));
+        builder.Configuration["Actors:DataDirectory"] = _folder;
+        builder.Services.AddAkka("test", akka => akka.AddHocon("akka.loglevel = OFF", HoconAddMode.Prepend));
+        builder.Services.AddReplication(builder.Configuration, app =>
+            app.KeepAkkasWays().AddProjection<ItemCount>("old").AddProjection<ItemCount>("new").Dashboard = false);
         add?.Invoke(builder.Services);
         return _app = builder.Build();
     }

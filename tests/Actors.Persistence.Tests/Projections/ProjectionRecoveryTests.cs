@@ -19,7 +19,7 @@ public sealed class ProjectionRecoveryTests : ProjectionNode
     [Fact, Gate]
     public async Task A_state_machine_continues_by_itself_and_its_stop_degrades_a_check_that_is_not_for_readiness()
     {
-        More = akka => akka.WithProjection<Totals>(Name, Source.All, Hasty).WithProjection<EventCounter>("other", Source.All);
+        More = akka => akka.WithProjectionPart<Totals>(Name, Source.All, Hasty).WithProjectionPart<EventCounter>("other", Source.All);
         var stopped = await StopAsync();
 
         Assert.Equal(("event 3 of 'a' has failed: no route to the secret host", true), (stopped.Error, stopped.WillRetry));
@@ -35,7 +35,7 @@ public sealed class ProjectionRecoveryTests : ProjectionNode
     [Fact, Gate]
     public async Task A_handler_that_may_retry_outlasts_the_outage_and_repeats_only_the_failing_event()
     {
-        More = akka => akka.WithProjection<Mails>(Name, Source.All, Hasty with { OnFailure = OnFailure.Retry });
+        More = akka => akka.WithProjectionPart<Mails>(Name, Source.All, Hasty with { OnFailure = OnFailure.Retry });
         await StopAsync();
         var failures = _outage.Failures;
         await Eventually.TrueAsync("it has tried twice more", () => _outage.Failures >= failures + 2);
@@ -50,7 +50,7 @@ public sealed class ProjectionRecoveryTests : ProjectionNode
     [Fact, Gate]
     public async Task A_slice_runs_again_when_its_failing_event_has_left_the_journal()
     {
-        More = akka => akka.WithProjection<Totals>(Name, Source.All, Hasty);
+        More = akka => akka.WithProjectionPart<Totals>(Name, Source.All, Hasty);
         await StopAsync(events: 3);
 
         await (await JournalAsync("a")).MarkAsync("a", 3, isSkipped: true, "by", "reason");
@@ -61,7 +61,7 @@ public sealed class ProjectionRecoveryTests : ProjectionNode
     [Fact, Gate]
     public async Task An_operator_skips_an_event_for_one_projection_until_its_rebuild()
     {
-        More = akka => akka.WithProjection<Mails>(Name, Source.All, Hasty).WithProjection<Totals>("other", Source.All, Hasty);
+        More = akka => akka.WithProjectionPart<Mails>(Name, Source.All, Hasty).WithProjectionPart<Totals>("other", Source.All, Hasty);
         await StopAsync();
 
         await Admin.SkipAsync(Name, "a", 5);

@@ -14,12 +14,12 @@ namespace Actors.Persistence.Tests;
 
 public sealed class ProjectionTests : ProjectionNode
 {
-    private TypedGroup<string, long> Model => new(new RequiredGroup<Counts>(Sys).Group);
+    private TypedGroup<string, long> Model => new(GroupOf<Counts>());
 
     [Fact, Gate]
     public async Task A_state_machine_counts_tagged_events_and_reads_only_for_its_lag_while_none_comes()
     {
-        More = akka => akka.WithProjection<Counts>(Name, Source.Tag("7"));
+        More = akka => akka.WithProjectionPart<Counts>(Name, Source.Tag("7"));
         await StartAsync();
         await WriteAsync("a", 1, 30);
         await WriteAsync("a", 31, 7, "ignored");
@@ -38,7 +38,7 @@ public sealed class ProjectionTests : ProjectionNode
     [LongFact]
     public async Task A_pause_outlasts_a_restart_and_a_rebuild_counts_the_events_that_are_left()
     {
-        More = akka => akka.WithProjection<Counts>(Name, Source.All, new() { Slices = 3 });
+        More = akka => akka.WithProjectionPart<Counts>(Name, Source.All, new() { Slices = 3 });
         await StartAsync(groups: 2);
         await WriteTenAsync(1, 1_000);
         await CountedAsync(10_000);
@@ -61,7 +61,7 @@ public sealed class ProjectionTests : ProjectionNode
     [LongFact]
     public async Task A_restored_cluster_continues_at_the_offset_of_its_backup()
     {
-        More = akka => akka.WithProjection<Counts>(Name, Source.All, new() { Slices = 2, BatchSize = 3 });
+        More = akka => akka.WithProjectionPart<Counts>(Name, Source.All, new() { Slices = 2, BatchSize = 3 });
         var backups = new BackupRepository(new FolderTarget(Path.Combine(Folder, "backups")));
         await StartAsync(groups: 2);
         await WriteTenAsync(1, 300);
@@ -81,11 +81,11 @@ public sealed class ProjectionTests : ProjectionNode
     [LongFact]
     public async Task Another_number_of_slices_waits_for_a_rebuild()
     {
-        More = akka => akka.WithProjection<Counts>(Name, Source.All);
+        More = akka => akka.WithProjectionPart<Counts>(Name, Source.All);
         await StartAsync();
         await WriteTenAsync(1, 2);
         await CountedAsync(20);
-        More = akka => akka.WithProjection<Counts>(Name, Source.All, new() { Slices = 4 });
+        More = akka => akka.WithProjectionPart<Counts>(Name, Source.All, new() { Slices = 4 });
         await StartAsync();
         await WriteTenAsync(3, 1);
 
@@ -98,7 +98,7 @@ public sealed class ProjectionTests : ProjectionNode
     [Fact, Gate]
     public async Task A_blamed_event_stops_its_slice_and_is_not_skipped()
     {
-        More = akka => akka.WithProjection<Blamed>(Name, Source.All, Hasty with { OnFailure = OnFailure.Skip });
+        More = akka => akka.WithProjectionPart<Blamed>(Name, Source.All, Hasty with { OnFailure = OnFailure.Skip });
         await StartAsync();
         await WriteAsync("a", 1, 3);
 
@@ -111,7 +111,7 @@ public sealed class ProjectionTests : ProjectionNode
     [Fact, Gate]
     public async Task Refused_unreadable_and_oversized_events_are_skipped_but_one_above_the_level_waits()
     {
-        More = akka => akka.WithProjection<Counts>(Name, Source.All, Hasty with { OnFailure = OnFailure.Skip });
+        More = akka => akka.WithProjectionPart<Counts>(Name, Source.All, Hasty with { OnFailure = OnFailure.Skip });
         await StartAsync();
         await WriteAsync("a", 1, 20, new string('x', 9_000));
         await WriteAsync("a", 21, 1, "bad");
@@ -130,7 +130,7 @@ public sealed class ProjectionTests : ProjectionNode
     {
         var inbox = new Inbox();
         Services = services => services.AddSingleton(inbox);
-        More = akka => akka.WithProjection<Mails>(Name, Source.All, Hasty);
+        More = akka => akka.WithProjectionPart<Mails>(Name, Source.All, Hasty);
         await StartAsync();
         await WriteAsync("a", 1, 5);
 
@@ -166,7 +166,8 @@ public sealed class ProjectionTests : ProjectionNode
     public void A_wrong_name_or_setting_is_refused(string name, int slices, string line)
     {
         var akka = new Akka.Hosting.AkkaConfigurationBuilder(new ServiceCollection(), "test");
-        var refusal = Assert.Throws<ConfigurationException>(() => akka.WithProjection<Counts>(name, Source.All, new() { Slices = slices }));
+        var refusal = Assert.Throws<ConfigurationException>(
+            () => akka.WithProjectionPart<Counts>(name, Source.All, new() { Slices = slices }));
         Assert.StartsWith(line, refusal.Message);
     }
 
@@ -175,7 +176,7 @@ public sealed class ProjectionTests : ProjectionNode
     {
         var inbox = new Inbox { Room = 100 };
         Services = services => services.AddSingleton(inbox);
-        var first = More = akka => akka.WithProjection<Counts>(Name, Source.All).WithProjection<Mails>("mails", Source.All);
+        var first = More = akka => akka.WithProjectionPart<Counts>(Name, Source.All).WithProjectionPart<Mails>("mails", Source.All);
         await StartAsync();
         await WriteAsync("a", 1, 3);
         await CountedAsync(3);
@@ -183,7 +184,7 @@ public sealed class ProjectionTests : ProjectionNode
         var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => Admin.DeleteAsync("mails"));
         Assert.Equal("projection 'mails' stays: it is still in the program of n1", refusal.Message);
 
-        More = akka => akka.WithProjection<Counts>("next", Source.All);
+        More = akka => akka.WithProjectionPart<Counts>("next", Source.All);
         await StartAsync();
         await CountedAsync(3);
         await Admin.DeleteAsync(Name);

@@ -11,7 +11,7 @@ public sealed class ProjectionWaitTests : ProjectionNode
     [Fact]
     public async Task After_the_wait_the_read_model_has_the_write()
     {
-        More = akka => akka.WithProjection<EventCounter>(Name, Source.All, new() { Slices = 3, BatchSize = 7 });
+        More = akka => akka.WithProjectionPart<EventCounter>(Name, Source.All, new() { Slices = 3, BatchSize = 7 });
         await StartAsync(groups: 2);
 
         for (var round = 1; round <= 30; round++)
@@ -25,7 +25,7 @@ public sealed class ProjectionWaitTests : ProjectionNode
     [Fact, Gate]
     public async Task Nobody_waits_for_events_that_the_projection_does_not_read_or_for_those_of_other_ids()
     {
-        More = akka => akka.WithProjection<EventCounter>(Name, Source.Tag("7"));
+        More = akka => akka.WithProjectionPart<EventCounter>(Name, Source.Tag("7"));
         await StartAsync();
         await SliceAsync(slice => slice.State is ProjectionState.Running);
         await WriteAsync("own", 1, 7);
@@ -45,7 +45,7 @@ public sealed class ProjectionWaitTests : ProjectionNode
     [Fact, Gate]
     public async Task A_wait_at_an_id_whose_events_all_lack_the_tag_throws()
     {
-        More = akka => akka.WithProjection<EventCounter>(Name, Source.Tag("7"), new() { AcceptGaps = true });
+        More = akka => akka.WithProjectionPart<EventCounter>(Name, Source.Tag("7"), new() { AcceptGaps = true });
         await StartAsync();
         await WriteAsync("untagged", 1, 6);
         await WriteAsync("trimmed", 1, 9);
@@ -63,7 +63,7 @@ public sealed class ProjectionWaitTests : ProjectionNode
     {
         await StartAsync(groups: 2);
         await WriteTenAsync(1, 5);
-        More = akka => akka.WithProjection<EventCounter>(Name, Source.All, new() { Slices = 3, StartFrom = StartFrom.Now });
+        More = akka => akka.WithProjectionPart<EventCounter>(Name, Source.All, new() { Slices = 3, StartFrom = StartFrom.Now });
         await StartAsync(groups: 2);
         await SliceAsync(slice => slice.State is ProjectionState.Running);
         await Admin.PauseAsync(Name);
@@ -75,7 +75,7 @@ public sealed class ProjectionWaitTests : ProjectionNode
         await Admin.RebuildAsync(Name);
         Assert.Equal(20, await CountTenAsync());
 
-        More = akka => akka.WithProjection<EventCounter>(Name, Source.All, new() { Slices = 3 });
+        More = akka => akka.WithProjectionPart<EventCounter>(Name, Source.All, new() { Slices = 3 });
         await StartAsync(groups: 2);
         await Admin.RebuildAsync(Name);
         Assert.Equal(70, await CountTenAsync());
@@ -88,5 +88,5 @@ public sealed class ProjectionWaitTests : ProjectionNode
     }
 
     private Task<long> CountAsync() =>
-        new TypedGroup<string, long>(new RequiredGroup<EventCounter>(Sys).Group).QueryAsync(EventCounter.Ask);
+        new TypedGroup<string, long>(GroupOf<EventCounter>()).QueryAsync(EventCounter.Ask);
 }

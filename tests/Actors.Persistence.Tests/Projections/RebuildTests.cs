@@ -13,12 +13,12 @@ public sealed class RebuildTests : ProjectionNode
     private const string Effects = "effects";
     private const string Events = "events";
 
-    private TypedGroup<string, long> Model => new(new RequiredGroup<Reminders>(Sys).Group);
+    private TypedGroup<string, long> Model => new(GroupOf<Reminders>());
 
     [Fact, Gate]
     public async Task A_rebuild_removes_the_timers_of_events_that_are_gone()
     {
-        More = akka => akka.WithProjection<Reminders>(Name, Source.All, new() { AcceptGaps = true });
+        More = akka => akka.WithProjectionPart<Reminders>(Name, Source.All, new() { AcceptGaps = true });
         await StartAsync();
         await WriteAsync("a", 1, 4_500);
         await Sys.WaitForProjectionAsync(Name, "a", Limit);
@@ -34,13 +34,13 @@ public sealed class RebuildTests : ProjectionNode
     [Fact, Gate]
     public async Task Only_events_that_it_has_not_got_before_send_and_emit_also_with_another_source_and_other_slices()
     {
-        More = akka => akka.WithProjection<Reminders>(Name, Source.Tag("2"), new() { Slices = 3 });
+        More = akka => akka.WithProjectionPart<Reminders>(Name, Source.Tag("2"), new() { Slices = 3 });
         await StartAsync(groups: 2);
         await WriteTenAsync(1, 4);
         Assert.Equal((10, 10, 10), await OutputAsync());
         await Admin.PauseAsync(Name);
         await WriteTenAsync(5, 8);
-        More = akka => akka.WithProjection<Reminders>(Name, Source.All, new() { Slices = 2 });
+        More = akka => akka.WithProjectionPart<Reminders>(Name, Source.All, new() { Slices = 2 });
         await StartAsync(groups: 2);
         await SliceAsync(slice => slice.Error.EndsWith("or rebuild it", StringComparison.Ordinal));
 
@@ -55,7 +55,7 @@ public sealed class RebuildTests : ProjectionNode
     [Fact, Gate]
     public async Task A_rebuild_that_would_send_or_emit_again_needs_a_choice()
     {
-        More = akka => akka.WithProjection<Reminders>(Name, Source.All).WithProjection<Handler>("mails", Source.All);
+        More = akka => akka.WithProjectionPart<Reminders>(Name, Source.All).WithProjectionPart<Handler>("mails", Source.All);
         await StartAsync();
         await WriteTenAsync(1, 1);
         Assert.Equal((10, 10, 10), await OutputAsync());
@@ -75,7 +75,7 @@ public sealed class RebuildTests : ProjectionNode
     [Fact, Gate]
     public async Task A_handler_has_no_messages_to_leave_out()
     {
-        More = akka => akka.WithProjection<Handler>(Name, Source.All);
+        More = akka => akka.WithProjectionPart<Handler>(Name, Source.All);
         await StartAsync();
         await SliceAsync(slice => slice.State is ProjectionState.Running);
 

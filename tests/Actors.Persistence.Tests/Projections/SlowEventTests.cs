@@ -21,12 +21,12 @@ public sealed class SlowEventTests : ProjectionNode
     {
         await StartAsync();
         await WriteAsync("a", 1, Events);
-        More = akka => akka.WithProjection<T>(Name, Source.All);
+        More = akka => akka.WithProjectionPart<T>(Name, Source.All);
         await StartAsync();
 
         await SliceAsync(slice => slice.Offset == $"{Events}");
 
-        var entries = await new TypedGroup<string, int[]>(new RequiredGroup<T>(Sys).Group).QueryAsync("");
+        var entries = await new TypedGroup<string, int[]>(GroupOf<T>()).QueryAsync("");
         Assert.Equal(Events, entries.Sum());
         Assert.InRange(entries.Max(), 1, most);
     }

@@ -62,8 +62,8 @@ public sealed class TransientFailureTests : ProjectionNode
         var settings = new ProjectionSettings { Retries = 0, BatchSize = 1, OnFailure = OnFailure.Skip };
         Services = services => services.AddSingleton(sqlite).AddSingleton(handler);
         More = akka => _ = hasDatabase
-            ? akka.WithProjection<InDatabase>(Name, Source.All, settings)
-            : akka.WithProjection<AtLeastOnce>(Name, Source.All, settings);
+            ? akka.WithProjectionPart<InDatabase>(Name, Source.All, settings)
+            : akka.WithProjectionPart<AtLeastOnce>(Name, Source.All, settings);
         handler.Failures[1] = OfPostgres(PostgresErrorCodes.QueryCanceled);
         handler.Failures[2] = OfPostgres(PostgresErrorCodes.DeadlockDetected);
         handler.Failures[3] = new HttpRequestException();

@@ -11,13 +11,13 @@ public sealed class RequestMemoryTests : IAsyncLifetime
     private const int Capacity = 5;
 
     private readonly Clock _clock = new();
-    private JournalFixture _fixture = null!;
+    private MemoryApp _fixture = null!;
     private IActorRef _counter = null!;
 
     public async Task InitializeAsync()
     {
-        _fixture = await JournalFixture.StartAsync();
-        _counter = _fixture.ActorOf(Props.Create(() => new Counter(_clock)));
+        _fixture = await MemoryApp.StartAsync();
+        StartCounter();
     }
 
     public async Task DisposeAsync() => await _fixture.DisposeAsync();
@@ -34,7 +34,7 @@ public sealed class RequestMemoryTests : IAsyncLifetime
         Assert.Equal(3, await CountAsync(NewId()));
         Assert.Equal(1, await CountAsync(first));
         Assert.Equal(2, await CountAsync(second));
-        Assert.Equal(3, (await _fixture.EventsAsync("counter")).Count);
+        Assert.Equal(3, await CountEventsAsync());
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class RequestMemoryTests : IAsyncLifetime
         }
 
         Assert.InRange(replies.Count, 30, 400);
-        Assert.Equal(replies.Count, (await _fixture.EventsAsync("counter")).Count);
+        Assert.Equal(replies.Count, await CountEventsAsync());
     }
 
     [Fact]
@@ -138,14 +138,26 @@ public sealed class RequestMemoryTests : IAsyncLifetime
 
     private Guid NewId(int seconds = 0) => Guid.CreateVersion7(_clock.Now.AddSeconds(seconds));
 
-    private async Task<int> CountAsync(Guid id) => (await _counter.Ask<Total>(id, JournalFixtureTests.Patience)).Value;
+    private async Task<int> CountAsync(Guid id) => (await _counter.Ask<Total>(id, PluginOptionsTests.Patience)).Value;
 
-    private async Task SnapshotAsync() => await _counter.Ask<SaveSnapshotSuccess>("snapshot", JournalFixtureTests.Patience);
+    private async Task SnapshotAsync() => await _counter.Ask<SaveSnapshotSuccess>("snapshot", PluginOptionsTests.Patience);
 
-    private async Task RestartAsync() => _counter = await _fixture.RestartActorAsync(_counter);
+    private void StartCounter() => _counter = _fixture.System.ActorOf(Props.Create(() => new Counter(_clock)));
+
+    private async Task RestartAsync()
+    {
+        await _counter.GracefulStop(PluginOptionsTests.Patience);
+        StartCounter();
+    }
+
+    private async Task<int> CountEventsAsync()
+    {
+        var journal = new PluginClient(_fixture.System, JournalPlugins.Replicated, CancellationToken.None);
+        return (await journal.ReplayAsync("counter", 1, long.MaxValue, long.MaxValue)).Events.Count;
+    }
 
     private async Task<object?> InActorAsync(Action<IActorContext> action) =>
-        (await _counter.Ask<Status.Success>(action, JournalFixtureTests.Patience)).Status;
+        (await _counter.Ask<Status.Success>(action, PluginOptionsTests.Patience)).Status;
 
     private void RequireSameAtAnotherNode(Exception error)
     {

@@ -1,6 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 using Actors.Typed;
 
@@ -283,60 +284,50 @@ public sealed class EffectHandlerTests : EffectStory
         Assert.Equal(Calls.Count, Calls.DistinctBy(call => call.Offer.Id).Count());
     }
 
-    [Fact, Gate]
-    public void An_actor_and_a_handler_never_get_the_same_effect_unless_an_operator_says_so()
+    [Fact]
+    public void An_effect_that_an_actor_has_claimed_goes_to_the_handler_with_the_next_level()
     {
-        Handler = null;
-        BeginWithHandlers();
-        List<string> ofActor = [];
-        var actor = new EffectRunner(GroupOf("near"), Cluster["n1"].Node.Time, TimeSpan.FromSeconds(2), effect =>
-        {
-            ofActor.Add(JsonCodec.Default.Decode<string>(effect.Value.Span));
-            return Task.FromResult(ofActor[^1] is not "stuck");
-        });
-        _ = actor.RunAsync();
-        Do("near", "emit stuck");
-        Cluster.Wait(1);
+        var level = GroupLevel.OnlyHandlers - 1;
+        BeginWithClaimOfActor(Diaries() with { Parts = parts => AtLevel(level, Diaries()).Parts(parts) });
 
-        Handler = new();
-        Cluster.Members.ToList().ForEach(AddHandler);
-        Cluster.Wait(30);
-        Assert.Empty(Calls);
-        var item = Assert.Single(Cluster.Await(Admin.ListBacklogAsync("near", BacklogList.Effects)));
-        Assert.StartsWith("effect belongs to a ReplicatedActor", item.Text);
-        Cluster.Await(Admin.DropBacklogAsync("near", BacklogList.Effects, item.Id));
+        level = GroupLevel.Newest;
+        RestartAll();
 
-        Failing.Add("e50");
-        for (var i = 0; i <= 50; i++)
-        {
-            Do("near", $"emit e{i}");
-            Cluster.Simulation.After(TimeSpan.Zero, actor.Wake);
-        }
-
-        Cluster.Wait(30);
-        Cluster.Simulation.After(TimeSpan.Zero, actor.Stop);
-        Assert.Empty(ofActor.Intersect(Calls.Select(call => call.Text)));
-        Assert.Equal(52, ofActor.Union(Calls.Select(call => call.Text)).Count());
-        Assert.NotEmpty(Calls);
+        Assert.Equal([("claimed", 1), ("behind", 0)], Calls.Select(call => (call.Text, call.Offer.Attempts)));
     }
 
     [Fact, Gate]
-    public void An_operator_gives_the_effect_of_an_actor_that_is_gone_to_the_handler()
+    public void Before_that_level_an_operator_gives_it_to_the_handler()
     {
-        Handler = null;
-        BeginWithHandlers();
-        Do("near", "emit 9");
-        Cluster.Await(GroupOf("near").TrySubmitAsync(EffectOutbox.ClaimCommand(new EffectAttempt(1, 0))));
-        Handler = new();
-        RestartAll();
-        Cluster.Await(Admin.RunBacklogAsync("near", BacklogList.Effects));
-        Cluster.Wait(30);
-        Assert.Empty(Calls);
-
+        BeginWithClaimOfActor(AtLevel(GroupLevel.OnlyHandlers - 1, Diaries()));
         var item = Assert.Single(Cluster.Await(Admin.ListBacklogAsync("near", BacklogList.Effects)));
+        Assert.StartsWith("effect belongs to an actor", item.Text);
+
         Assert.Equal(1, Cluster.Await(Admin.RunBacklogAsync("near", BacklogList.Effects, item.Id)));
         Cluster.Wait(1);
 
-        Assert.Equal("9", Called);
+        Assert.Equal("claimed, behind", Called);
+    }
+
+    [Fact]
+    public void From_that_level_on_an_actor_gets_no_effect()
+    {
+        Handler = null;
+        BeginWithHandlers();
+        Do("near", "emit waiting");
+
+        Assert.Null(Cluster.Await(GroupOf("near").ClaimAsync(new EffectAttempt(1, 0))));
+    }
+
+    private void BeginWithClaimOfActor(SimSettings settings)
+    {
+        Handler = null;
+        BeginWithHandlers(settings);
+        Do("near", "emit claimed");
+        Do("near", "emit behind");
+        Assert.Equal("claimed", Cluster.Await(GroupOf("near").ClaimAsync(new EffectAttempt(1, 0))));
+        Handler = new();
+        RestartAll();
+        Assert.Empty(Calls);
     }
 }

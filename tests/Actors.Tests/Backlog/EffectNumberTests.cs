@@ -9,10 +9,13 @@ namespace Actors.Tests.BacklogTests;
 /// <summary>A receiver ignores the numbers that it knows. It outlives each cluster, and must see each effect once.</summary>
 public sealed class EffectNumberTests : DiaryStory
 {
+    /// <summary>The last level at which an actor gets effects, and so their numbers.</summary>
+    private const int Last = GroupLevel.OnlyHandlers - 1;
+
     private readonly HashSet<(string Diary, long Number)> _known = [];
 
     [Theory, Gate]
-    [InlineData("ann", GroupLevel.Newest)]
+    [InlineData("ann", Last)]
     [InlineData("near", GroupLevel.Backups)]
     public void A_restored_effect_keeps_its_number_and_a_new_one_gets_an_unused_number(string diary, int levelOfBackup)
     {
@@ -21,13 +24,13 @@ public sealed class EffectNumberTests : DiaryStory
         Cluster.Await(BackUp());
         Assert.Equal("first lost", Emit(diary, "lost"));
 
-        Begin(Diaries());
+        Begin(AtLevel(Last, Diaries()));
         Cluster.Await(Restore());
         Do(diary, "emit second");
         var withJump = Cluster.Await(BackUp()).Id;
         Assert.Equal("(first) second lost", Emit(diary, "lost"));
 
-        Begin(Diaries());
+        Begin(AtLevel(Last, Diaries()));
         Cluster.Await(Restore(new() { Backup = withJump }));
         Assert.Equal("(first) (second) third", Emit(diary, "third"));
         Assert.Equal("fourth", Emit(diary, "fourth"));
@@ -37,7 +40,7 @@ public sealed class EffectNumberTests : DiaryStory
     public void Shard_keys_that_the_backup_lacks_get_unused_numbers_also_after_a_split()
     {
         string[] diaries = [.. Enumerable.Range(0, 8).Select(i => $"k{i}")];
-        Begin(Diaries());
+        Begin(AtLevel(Last, Diaries()));
         var backup = Cluster.Await(BackUp()).Id;
         Assert.All(diaries, diary => Assert.Equal("lost", Emit(diary, "lost")));
 
@@ -51,7 +54,7 @@ public sealed class EffectNumberTests : DiaryStory
     [Fact, Gate]
     public void After_a_restore_below_level_5_the_numbers_jump_with_the_upgrade()
     {
-        Begin(Diaries());
+        Begin(AtLevel(Last, Diaries()));
         Cluster.Await(BackUp());
         Emit("near", "lost");
         Emit("near", "lost");
@@ -60,7 +63,7 @@ public sealed class EffectNumberTests : DiaryStory
         Assert.Contains("numbers of effects may repeat", Assert.Single(Cluster.Await(Restore()).Warnings));
         Assert.Equal("(early)", Emit("near", "early"));
 
-        level = GroupLevel.Newest;
+        level = Last;
         Cluster.Members.ToList().ForEach(member => member.Start());
         Cluster.Wait(15);
 
@@ -73,7 +76,8 @@ public sealed class EffectNumberTests : DiaryStory
     public void After_an_accepted_loss_a_new_effect_gets_an_unused_number(Protocol protocol)
     {
         NodeId[] members = [new("n5"), new("n6"), new("n7")];
-        Begin(SimSettings.Of(7).WithMembers("near", members, own => own with { Protocol = protocol, StateMachine = () => new Diary() }));
+        Begin(AtLevel(Last, SimSettings.Of(7)
+            .WithMembers("near", members, own => own with { Protocol = protocol, StateMachine = () => new Diary() })));
         Do("near", "emit kept");
         Cluster["n5"].Stop();
         Cluster.Wait(10);
@@ -92,7 +96,7 @@ public sealed class EffectNumberTests : DiaryStory
     [Fact, Gate]
     public void A_lost_group_that_begins_again_uses_no_number_twice()
     {
-        Begin(Diaries());
+        Begin(AtLevel(Last, Diaries()));
         Assert.Equal("lost", Emit("far", "lost"));
         Cluster["n4"].StartEmpty();
 
@@ -108,20 +112,18 @@ public sealed class EffectNumberTests : DiaryStory
         Cluster.Await(Admin.AcceptLossAsync(Cluster.Await(Admin.PlanLossAsync(new GroupId(group)))));
     }
 
-    /// <summary>Emits an effect, and returns all that a runner then carries out at once. The ignored ones are in brackets.</summary>
+    /// <summary>Emits an effect, and returns all that an actor then gets. The ignored ones are in brackets.</summary>
     private string Emit(string diary, string text)
     {
         Do(diary, $"emit {text}");
         var received = new List<string>();
-        var runner = new EffectRunner(GroupOf(diary), Cluster["n1"].Node.Time, TimeSpan.FromMinutes(1), effect =>
+        var group = GroupOf(diary);
+        while (Cluster.Await(group.PeekAsync()) is { } first)
         {
-            var value = JsonCodec.Default.Decode<string>(effect.Value.Span);
-            received.Add(_known.Add((diary, effect.Number)) ? value : $"({value})");
-            return Task.FromResult(true);
-        });
-        _ = runner.RunAsync();
-        Cluster.Wait(1);
-        Cluster.Simulation.After(TimeSpan.Zero, runner.Stop);
+            for (var next = first; Cluster.Await(group.ClaimAsync(next)) is { } value; next = new(next.Number + 1, 0))
+                received.Add(_known.Add((diary, next.Number)) ? value : $"({value})");
+        }
+
         return string.Join(' ', received);
     }
 }

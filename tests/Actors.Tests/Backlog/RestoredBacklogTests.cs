@@ -58,7 +58,5 @@ public sealed class RestoredBacklogTests : DiaryStory
         Assert.Equal("a new new", Notes("near", after: 5));
     }
 
-    private long NextEffect() => Cluster.Await(GroupOf("ann").TryQueryAsync(EffectOutbox.PeekQuery)).Payload is { IsEmpty: false } first
-        ? EffectAttempt.Decode(first).Number
-        : 0;
+    private long NextEffect() => Cluster.Await(GroupOf("ann").PeekAsync())?.Number ?? 0;
 }

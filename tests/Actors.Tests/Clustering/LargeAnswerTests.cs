@@ -128,30 +128,6 @@ public sealed class LargeAnswerTests : IDisposable
     public void Many_long_refusals_are_split_into_frames() =>
         Assert.All(AskMany(500, -1), answer => Assert.Equal(Outcome.Failed, _cluster.Await(answer).Outcome));
 
-    [Fact, Gate]
-    public void An_outside_client_gets_a_large_answer_through_a_relay()
-    {
-        _cluster.Add("n4");
-        _cluster.Settle();
-        _cluster.Retire("n3");
-        var known = SimSettings.Names(2).First(node => node != Primary());
-        var answer = new TaskCompletionSource<GroupReply>();
-        var isRelayed = false;
-        _drops = message =>
-        {
-            isRelayed |= message is FetchAnswer { Holder.IsNone: false };
-            return false;
-        };
-        _cluster.Simulation.Network.ReplicaName = _ => ReplicationNode.Name;
-
-        _cluster.Simulation.AddNode("outside", context => context
-            .ActorOf(GroupClient.Props(Plain, [known], default, context.Peers, context.Clock, new ClientSettings()), "client")
-            .Tell(new Query(BitConverter.GetBytes(MiB), ReadMode.Barrier, null, answer.SetResult), ActorRefs.NoSender));
-
-        AssertAnswered(MiB, answer.Task);
-        Assert.True(isRelayed);
-    }
-
     public void Dispose() => _cluster.Dispose();
 
     private static bool IsOverFrame(NodeId to, object message) =>

@@ -4,14 +4,12 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Akka.Actor;
-using Akka.Hosting;
-using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace Actors.Benchmarks.Servers;
 
-/// <summary>An application that embeds a node with one group. It sets only names, addresses, its folder and the log level.</summary>
+/// <summary>An application that embeds a node with one group. It sets only names, addresses and its folder.</summary>
 internal static class Application
 {
     private const string Cluster = "demo";
@@ -19,15 +17,12 @@ internal static class Application
 
     public static async Task RunAsync(string folder, IPEndPoint own, List<IPEndPoint> all)
     {
-        var options = new ReplicationOptions { Cluster = Cluster, Node = $"n{all.IndexOf(own) + 1}", DataDirectory = folder };
-        foreach (var (i, address) in all.Index())
-            options.Nodes[$"n{i + 1}"] = $"{address}";
-        options.AddGroup(Group, () => new KeyValueMachine());
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddAkka(Cluster, akka => akka
-            .AddHocon("akka.loglevel = WARNING", HoconAddMode.Prepend)
-            .WithRemoting($"{own.Address}", own.Port)
-            .WithReplication(options));
+        var settings = builder.Configuration.GetSection("Actors");
+        (settings["Cluster"], settings["Node"], settings["DataDirectory"]) = (Cluster, $"n{all.IndexOf(own) + 1}", folder);
+        foreach (var (i, address) in all.Index())
+            settings[$"Nodes:n{i + 1}"] = $"{address}";
+        builder.AddActors(Cluster, actors => actors.AddGroup<KeyValueMachine>(Group));
         using var host = builder.Build();
         await host.StartAsync();
         var replication = host.Services.GetRequiredService<ActorSystem>().GetReplication();

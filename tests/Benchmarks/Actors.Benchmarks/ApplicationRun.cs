@@ -61,7 +61,7 @@ internal static class ApplicationRun
         builder.Services.AddAkka("bench", akka =>
         {
             akka.AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }", HoconAddMode.Prepend)
-                .WithRemoting("127.0.0.1", order.Ports[order.Node - 1]).WithReplication(options);
+                .WithRemoting("127.0.0.1", order.Ports[order.Node - 1]).WithNodePart(options);
             more?.Invoke(akka);
         });
         var host = builder.Build();

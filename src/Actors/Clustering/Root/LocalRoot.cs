@@ -123,10 +123,6 @@ internal sealed class LocalRoot : IRoot
     public IReadOnlyList<NodeId>? HoldersOf(GroupId group) =>
         Copy.Group(group) is { Nodes: [_, ..] nodes } ? nodes : group == ReservedGroups.Root ? Identity?.First.FirstView().Nodes : null;
 
-    public bool HasUnlistedNode(GroupId group) =>
-        Copy.Group(group) is { First: { } first, Nodes: var nodes }
-        && !(nodes.All(Identity!.Founders.Contains) && nodes.All(first.FirstView().Nodes.Contains));
-
     public bool IsRemoved(NodeId node) => Copy.Node(node) is { State: NodeState.Removed };
 
     public IReadOnlyList<NodeId>? FoundersOf(GroupSettings group)

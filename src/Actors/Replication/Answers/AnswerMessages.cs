@@ -34,7 +34,7 @@ internal sealed record LargeAnswer(string Client, Replies Message) : INoSerializ
 }
 
 /// <summary>Client → node: send the part of an offered answer that begins at <paramref name="Offset"/>.</summary>
-/// <param name="Holder">The node to pass the message on to; none when the receiver has the answer.</param>
+/// <param name="Holder">Always none. It keeps the layout that 0.5.0 reads.</param>
 internal sealed record FetchAnswer(GroupId Group, string ReplyTo, NodeId Holder, UInt128 Id, int Offset) : ReplicationMessage(Group)
 {
     /// <summary>The offset which says that the client needs the answer no more.</summary>

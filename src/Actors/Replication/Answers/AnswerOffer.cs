@@ -4,7 +4,7 @@ using Actors.Wire;
 namespace Actors.Replication;
 
 /// <summary>Tells a client where to fetch a large answer. It is the payload of a refusal, so a released client fails at once.</summary>
-/// <param name="Via">The node to ask. Behind a relay, the client may not know the holder.</param>
+/// <param name="Via">The node to ask. It is the holder, and keeps the layout that 0.5.0 reads.</param>
 internal readonly record struct AnswerOffer(NodeId Holder, NodeId Via, UInt128 Id, int Length)
 {
     /// <summary>Null for any other result, and when a released relay has passed the offer on: it cannot read a request for parts.</summary>

@@ -34,9 +34,6 @@ internal sealed class AnswerServer(ReplicationEnvironment environment) : Untyped
                 var reply = m.Message.Items[0];
                 Send(m.Client, m.Message with { Items = [reply with { Result = Offer(m.Client, reply) }] });
                 break;
-            case FetchAnswer { Holder.IsNone: false } m:
-                environment.Peers.Replica(m.Holder, m.Group).Tell(m with { Holder = default }, ActorRefs.NoSender);
-                break;
             case FetchAnswer { Offset: FetchAnswer.Release } m: Drop(m.Id); break;
             case FetchAnswer m: Send(m.ReplyTo, new AnswerPart(m.Group, m.Id, m.Offset, PartOf(m.Id, m.Offset))); break;
             case Expired m: Drop(m.Id); break;

@@ -94,11 +94,8 @@ internal sealed class AnswerDownloads(GroupId group, string address, IPeers peer
         return download.Call;
     }
 
-    private void Fetch(AnswerOffer offer, int offset)
-    {
-        var holder = offer.Holder == offer.Via ? default : offer.Holder;
-        peers.Replica(offer.Via, group).Tell(new FetchAnswer(group, address, holder, offer.Id, offset), ActorRefs.NoSender);
-    }
+    private void Fetch(AnswerOffer offer, int offset) =>
+        peers.Replica(offer.Via, group).Tell(new FetchAnswer(group, address, Holder: default, offer.Id, offset), ActorRefs.NoSender);
 
     private sealed class Download(Call call, AnswerOffer offer, GroupReply reply)
     {

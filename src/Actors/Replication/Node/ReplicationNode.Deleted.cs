@@ -98,5 +98,7 @@ public sealed partial class ReplicationNode
             Refuser.Tell(m);
     }
 
+    private static bool IsOfNode(string client) => client.Contains($"/{Name}/", StringComparison.Ordinal);
+
     private sealed record Dropped(GroupId Group) : INoSerializationVerificationNeeded;
 }

@@ -88,6 +88,9 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     /// <summary>The name of the top-level actor.</summary>
     public const string Name = "replication";
 
+    /// <summary>The clients that follow the cluster have names that begin like this. A node of 0.5.0 would relay for any other.</summary>
+    internal const string ClientNodePrefix = "replication-client-";
+
     /// <summary>The name of a group's replica under this actor.</summary>
     public static string ReplicaName(GroupId group) => $"g-{group}";
 
@@ -174,10 +177,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case LossRequest m: OnLossRequest(m); break;
             case Operations.Frozen: FrozenStates.Tell(message); break;
             case Requests m when m.Group == Operations.FrozenStates.Group: FrozenStates.Tell(m); break;
-            case Requests m when Relay(m, m.ReplyTo): break;
-            case AskChanges m when _elsewhere.Contains(m.Group) && Relay(m, m.ReplyTo): break;
             case LargeAnswer or FetchAnswer: AnswerServer.Of(Context, _environment).Tell(message); break;
-            case RelayTick: OnRelayTick(); break;
             case StatusRequest m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;        // also while a replica asks whether this node belongs to the group
             case StatusRequest m when (_held.FaultOf(m.Group) ?? MachineFaultOf(m.Group)) is { } fault: ReportFault(m, fault); break;
             case AskChanges m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;

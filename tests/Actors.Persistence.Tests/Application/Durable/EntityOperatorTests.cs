@@ -166,7 +166,7 @@ public sealed class EntityOperatorTests : NotebookTest
         {
             builder.Services.AddSingleton(Knobs);
             builder.AddActors("diary", all => all
-                .AddEntity<Notebook>("books").AddGroup<Mailroom>("group").AddKeyspace<Mailroom>("keyspace").AddGroup<Postbox>("served"));
+                .AddEntity<Notebook>("books").AddGroup<Mailroom>("group").AddKeyspace<Mailroom>("keyspace"));
             if (environment is not "Development")
                 builder.Services.AddTestNode();
         }
@@ -218,20 +218,6 @@ public sealed class EntityOperatorTests : NotebookTest
         return (await CheckAsync()).Description;
 
         Task<HealthReportEntry> CheckAsync() => MixedCluster.HealthAsync(App, "backlog");
-    }
-
-    private sealed class Postbox : StateMachine<int, long, int>
-    {
-        protected override long Apply(int command)
-        {
-            Emit(command);
-            return 0;
-        }
-    }
-
-    private sealed class Postman(IReplicatedGroup group) : ReplicatedActor<int, long, int>(group)
-    {
-        protected override Task OnEffectAsync(int effect, long number) => Task.CompletedTask;
     }
 
     private sealed class Mailroom : MessagingStateMachine<string, long, string>

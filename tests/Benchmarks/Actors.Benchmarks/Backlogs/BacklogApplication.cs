@@ -30,7 +30,7 @@ internal sealed class BacklogApplication(IReplication replication, BacklogOrder 
     {
         using var host = await ApplicationRun.StartNodeAsync(
             order, options => options.AddKeyspace(Account.Keyspace, () => new Account()), cancellation,
-            akka => akka.WithEffectHandler<Payments>(Account.Keyspace));
+            akka => akka.WithFeatures(new EffectFeature(typeof(Payments), Account.Keyspace, settings: null)));
         var application = new BacklogApplication(host.Services.GetRequiredService<ActorSystem>().GetReplication(), order, cancellation);
         await application.UntilAsync("no three whole shards", all => all.Count(replica => replica.Members.Count == 3) == 9);
         var transfers = await application.MeasureTransfersAsync();

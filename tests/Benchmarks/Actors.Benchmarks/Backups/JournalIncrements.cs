@@ -136,7 +136,7 @@ internal sealed class JournalIncrements(IncrementOrder order, Report report, Can
     {
         order = order with { Folder = folder, Ports = order.Ports.Count > 0 ? order.Ports : Ports.Free(1) };
         using var host = await ApplicationRun.StartNodeAsync(
-            order, options => options.Backup = backups, cancellation, akka => akka.WithReplicatedPersistence());
+            order, options => options.Backup = backups, cancellation, akka => akka.WithJournalPart());
         var system = host.Services.GetRequiredService<ActorSystem>();
         var journal = new GroupId("persistence");
         while (await system.GetClusterAdmin().StatusAsync(journal, cancellation) is not [{ Level: GroupLevel.Newest }])

@@ -163,7 +163,7 @@ internal sealed class BroadcastMember : IDisposable
         builder.Services.AddAkka(Topic, akka => akka
             .AddHocon("akka.loglevel = ERROR", HoconAddMode.Prepend)
             .AddHocon(ClusterConfig(), HoconAddMode.Prepend)
-            .WithReplication(options =>
+            .WithNodePart(options =>
             {
                 options.Cluster = Topic;
                 options.Node = $"n{_order.Index}";
@@ -177,7 +177,7 @@ internal sealed class BroadcastMember : IDisposable
                     DeliveredKept = _order.DeliveredKept ?? group.DeliveredKept,
                 });
             }));
-        builder.Services.AddReplication();
+        builder.Services.AddNodeServices();
         var host = builder.Build();
         await host.StartAsync(cancellation);
         _system = host.Services.GetRequiredService<ActorSystem>();

@@ -105,8 +105,8 @@ internal static class GrowthNode
             GrowingKeys.AddTo(options);
         akka.AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }", HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", order.Port)
-            .WithReplication(options);
+            .WithNodePart(options);
         if (order.IsJournal)
-            Persistence.PersistenceHosting.WithReplicatedPersistence(akka);
+            akka.WithJournalPart();
     }
 }

@@ -119,8 +119,8 @@ internal static class ClientsRun
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddAkka("bench", akka => (order.Node > 0 ? akka.WithRemoting("127.0.0.1", order.Ports[order.Node - 1]) : akka)
             .AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }", HoconAddMode.Prepend)
-            .WithReplication(options)
-            .WithReplicatedPersistence());
+            .WithNodePart(options)
+            .WithJournalPart());
         var host = builder.Build();
         await host.StartAsync(cancellation);
         return host;

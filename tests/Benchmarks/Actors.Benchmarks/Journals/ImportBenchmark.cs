@@ -162,9 +162,9 @@ internal sealed class ImportBenchmark(ImportOrder order, CancellationToken cance
                 akka.AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }", HoconAddMode.Prepend);
                 if (usesSql)
                     JournalApplication.UseSql(akka, "PostgreSQL.15", order.Connection);
-                akka.WithReplication(options).WithReplicatedPersistence(group => group with { MinInView = Site.Servers });
+                akka.WithNodePart(options).WithJournalPart(group => group with { MinInView = Site.Servers });
                 if (import is var (database, settings))
-                    akka.WithSqlImport(database, settings);
+                    akka.WithFeatures(new ImportFeature(database, settings, NodePlan.Of(akka), akka.Hocon()));
             });
             return builder.Build();
         }

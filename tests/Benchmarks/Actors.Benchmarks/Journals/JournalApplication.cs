@@ -187,7 +187,7 @@ internal static class JournalApplication
             options.Memory = (long?)order.MemoryMiB << 20 ?? options.Memory;
             foreach (var (index, port) in order.Ports.Index())
                 options.Nodes[$"n{index + 1}"] = $"127.0.0.1:{port}";
-            akka.WithReplication(options).WithReplicatedPersistence(group => group with { MinInView = 3 });     // no event counts with fewer copies
+            akka.WithNodePart(options).WithJournalPart(group => group with { MinInView = 3 });     // no event counts with fewer copies
             return;
         }
 

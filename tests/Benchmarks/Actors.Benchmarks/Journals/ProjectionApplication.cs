@@ -51,7 +51,7 @@ internal static class ProjectionApplication
             var polling = order.PollMs is { } ms ? $"refresh-interval = {ms} ms, journal-sequence-retrieval.query-delay = {ms} ms" : "";
             if (order.Provider is null)
             {
-                akka.WithProjection<Totals>(Name, Source.Tag(Name));
+                akka.WithProjectionPart<Totals>(Name, Source.Tag(Name));
                 return;
             }
 

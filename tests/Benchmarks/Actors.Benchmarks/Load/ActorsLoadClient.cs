@@ -1,21 +1,17 @@
-using System.Net;
-using System.Net.Sockets;
 using Actors.Hosting;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
-using Akka.Actor;
-using Akka.Configuration;
 
 namespace Actors.Benchmarks.Load;
 
-/// <summary>The project's own client, in a separate actor system, over Akka.Remote.</summary>
+/// <summary>The project's own client for programs outside the cluster.</summary>
 internal sealed class ActorsLoadClient : IRecordClient
 {
     public const string Kind = "actors";
     public const string KeyspaceKind = "actors-keyspace";
     public const string Keyspace = "load";
 
-    private readonly ActorSystem _system;
+    private readonly ReplicationConnection _connection;
     private readonly KeyValueClient _client;
     private readonly byte[][] _keys = [.. Enumerable.Range(0, LoadClients.Keys).Select(k => System.Text.Encoding.UTF8.GetBytes(LoadClients.Key(k)))];
     private readonly byte[] _value;
@@ -26,14 +22,9 @@ internal sealed class ActorsLoadClient : IRecordClient
     public ActorsLoadClient(IReadOnlyList<string> endpoints, int valueBytes, bool isKeyspace = false)
     {
         _value = LoadClients.Value(valueBytes);
-        var nodes = endpoints.Select(e => e.Split('=')).ToDictionary(e => e[0], e => e[1]);
-        _system = ActorSystem.Create("demo", ConfigurationFactory.ParseString($$"""
-            akka { loglevel = OFF, stdout-loglevel = OFF }     # standard output carries the results
-            akka.actor.provider = remote
-            akka.remote.dot-netty.tcp { hostname = {{AddressTowards(nodes.Values.First())}}, port = 0 }
-            """).WithFallback(ActorsConfig.Default));
-        Shards = isKeyspace ? ReplicationClient.ConnectToKeyspaceAsync(_system, nodes, Keyspace).GetAwaiter().GetResult() : null;
-        _client = new KeyValueClient(Shards?.Keys ?? ReplicationClient.Connect(_system, nodes, "default"));
+        _connection = ReplicationClient.ConnectAsync(string.Join(',', endpoints.Select(e => e.Split('=')[1]))).GetAwaiter().GetResult();
+        Shards = isKeyspace ? _connection.Replication.Keyspace(Keyspace) : null;
+        _client = new KeyValueClient(Shards?.Keys ?? _connection.Replication.Group("default"));
     }
 
     /// <summary>The keyspace; null for a group.</summary>
@@ -76,13 +67,5 @@ internal sealed class ActorsLoadClient : IRecordClient
             throw new InvalidDataException($"actors: {page.Outcome}: {page.Error}");
     }
 
-    public async ValueTask DisposeAsync() => await _system.Terminate();
-
-    /// <summary>The address of this machine at which the server of <paramref name="endpoint"/> can reach it. Sends nothing.</summary>
-    private static IPAddress AddressTowards(string endpoint)
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        socket.Connect(IPEndPoint.Parse(endpoint));
-        return ((IPEndPoint)socket.LocalEndPoint!).Address;
-    }
+    public ValueTask DisposeAsync() => _connection.DisposeAsync();
 }

@@ -109,10 +109,11 @@ internal sealed class Releases(SimulatedCluster cluster, Witness witness)
     public Task UseListAsync(SimulatedNode node, int number) => witness.CheckAsync("memo list", new Append(number), () =>
         node.CallAsync(services => services.GetRequiredService<TypedGroup<int, Entries>>().SubmitAsync(number)));
 
+    // With [Name], this assembly could have only one of the releases.
     private static void Declare<TLine>(ActorsBuilder declared) where TLine : IMemoLine<TLine> => declared
         .AddEntity<Memo<TLine>>("memos", shards: 2)
         .AddGroup<MemoList<TLine>>("memo-list")
-        .ConfigureAkka(akka => akka.WithNamedTypes<TLine>());
+        .ConfigureAkka(akka => akka.WithDeclaredTypes([("line", typeof(TLine))], [typeof(TLine)], new NamedTypeOptions()));
 
     private async Task RollAsync(SimulatedNode[] nodes, Action<ActorsBuilder> program, bool areTogether)
     {

@@ -24,7 +24,7 @@ internal abstract class JournalSubject : Subject
 
     protected int Writers => _writers.Length;
 
-    public override void AddTo(AkkaConfigurationBuilder akka) => akka.WithReplicatedPersistence(Shortened);
+    public override void AddTo(AkkaConfigurationBuilder akka) => akka.WithJournalPart(Shortened);
 
     protected override Task PrepareAsync()
     {
@@ -68,7 +68,7 @@ internal sealed class KeptEventSubject : JournalSubject
     {
         base.AddTo(akka);
         LateProjection.Delay = Retention;
-        akka.WithProjection<LateProjection>(Part, Source.Tag(Part), new() { BatchSize = Live / 2 });
+        akka.WithProjectionPart<LateProjection>(Part, Source.Tag(Part), new() { BatchSize = Live / 2 });
     }
 
     public override async Task FinishAsync()

@@ -78,7 +78,8 @@ internal sealed class EffectSubject : ArrivalSubject
 {
     protected override int Weight => 4;
 
-    public override void AddTo(AkkaConfigurationBuilder akka) => akka.WithEffectHandler<OfficeEffects>(Part);
+    public override void AddTo(AkkaConfigurationBuilder akka) =>
+        akka.WithFeatures(new EffectFeature(typeof(OfficeEffects), Part, settings: null));
 
     protected override Task SendAsync(long number, string target) => SubmitAsync(target, new OfficeCommand(OfficeAction.Emit));
 }

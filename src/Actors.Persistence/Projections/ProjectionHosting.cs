@@ -2,30 +2,13 @@ using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Replication.Operations;
 using Akka.Actor;
-using Akka.Configuration;
-using Akka.Hosting;
 
 namespace Actors.Persistence.Projections;
 
-/// <summary>Projections of the replicated journal, in an application that is assembled with Akka.Hosting.</summary>
+/// <summary>The projections of a running application.</summary>
 public static class ProjectionHosting
 {
-    /// <summary>Runs a projection once in the cluster. Call it on every node. Adds the health check <c>projections</c>.</summary>
-    /// <typeparam name="T">Its constructor may ask for services. The services get the typed group of a state machine.</typeparam>
-    /// <param name="builder">The builder, after <c>WithReplicatedPersistence</c>.</param>
-    /// <param name="name">The name of the projection, and of the group of a state machine. That group is added if it is missing.</param>
-    /// <param name="source">The events.</param>
-    /// <param name="settings">Null for the defaults.</param>
-    /// <exception cref="ConfigurationException">The name or a setting is not valid.</exception>
-    public static AkkaConfigurationBuilder WithProjection<T>(
-        this AkkaConfigurationBuilder builder, string name, Source source, ProjectionSettings? settings = null) where T : class, IProjection
-    {
-        ArgumentNullException.ThrowIfNull(builder);
-        ArgumentNullException.ThrowIfNull(source);
-        return builder.WithFeatures(new ProjectionFeature<T>(name, source, settings));
-    }
-
-    /// <summary>The operations on the projections of an actor system that was started with <see cref="WithProjection"/>.</summary>
+    /// <summary>The operations on the projections that <c>AddProjection</c> has declared.</summary>
     public static ProjectionAdmin GetProjections(this ActorSystem system) => new(
         HostedProjections.Of(system).Control, SystemEnd.Of(system).Time, IHostedNode.Of(system).Projections,
         name => IDeclaresProjection.Find(system, name));

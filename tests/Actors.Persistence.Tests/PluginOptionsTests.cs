@@ -17,33 +17,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Persistence.Tests;
 
-/// <summary>The fixture, and the plugins' options on it.</summary>
-public sealed class JournalFixtureTests
+/// <summary>The plugins' options, on a test node.</summary>
+public sealed class PluginOptionsTests
 {
     internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
-    [Fact, Gate]
-    public async Task An_actor_recovers_after_its_own_restart_and_after_that_of_the_system()
-    {
-        await using var fixture = await JournalFixture.StartAsync();
-        var props = Props.Create(() => new Cart("7"));
-        var first = fixture.ActorOf(props);
-        Assert.Equal("tea", await AddAsync(first, "tea"));
-        Assert.Equal("tea milk", await AddAsync(await fixture.RestartActorAsync(first), "milk"));
-        await Assert.ThrowsAsync<ArgumentException>(() => fixture.RestartActorAsync(first));
-
-        var before = fixture.System;
-        await fixture.RestartSystemAsync();
-        Assert.True(before.WhenTerminated.IsCompleted);
-        Assert.Equal([new Cart.Added("tea"), new Cart.Added("milk")], await fixture.EventsAsync("cart-7"));
-        Assert.Equal("tea milk rum", await AddAsync(fixture.ActorOf(props), "rum"));
-
-        await using var other = await JournalFixture.StartAsync();
-        Assert.Empty(await other.EventsAsync("cart-7"));
-        Assert.Equal(Akka.Cluster.Cluster.Get(fixture.System).SelfAddress, Akka.Cluster.Cluster.Get(other.System).SelfAddress);
-        Assert.Null(DirectConnections.Of(other.System).Listener);
-        Assert.False(Directory.Exists("data/dev"));
-    }
 
     [Fact, Gate]
     public async Task Options_add_an_event_adapter_and_give_sharding_a_journal_of_its_own()
@@ -51,7 +28,8 @@ public sealed class JournalFixtureTests
         var journal = new ReplicatedJournalOptions(false, "shards") { Group = "own", Groups = 2, Timeout = TimeSpan.FromSeconds(90) };
         var snapshots = new ReplicatedSnapshotOptions(false, "shards");
         var shards = new ShardOptions { RememberEntities = true, JournalOptions = journal, SnapshotOptions = snapshots };
-        await using var fixture = await JournalFixture.StartAsync(akka => AddShop(akka.WithJournalAndSnapshot(journal, snapshots), shards));
+        await using var fixture = await MemoryApp.StartAsync(
+            akka => akka.WithJournalAndSnapshot(journal, snapshots), app => AddShop(app, shards));
 
         Assert.Equal("tea", await AddAsync(ActorRegistry.For(fixture.System).Get<Cart>(), "tea"));
         await AwaitCountAsync(fixture.Services, 1);
@@ -71,25 +49,24 @@ public sealed class JournalFixtureTests
     public async Task A_wrong_option_fails_the_start_with_its_name()
     {
         var snapshots = new ReplicatedSnapshotOptions { Timeout = TimeSpan.Zero };
-        var error = await Assert.ThrowsAsync<ConfigurationException>(() => JournalFixture.StartAsync(akka => akka.WithSnapshot(snapshots)));
+        var error = await Assert.ThrowsAsync<ConfigurationException>(() => MemoryApp.StartAsync(akka => akka.WithSnapshot(snapshots)));
         Assert.Equal("akka.persistence.snapshot-store.replicated.timeout must be above 0", error.Message);
     }
 
     [Fact, Gate]
     public async Task The_services_choose_no_typed_group_among_two_projections()
     {
-        var all = Persistence.Projections.Source.All;
-        await using var fixture = await JournalFixture.StartAsync(
-            akka => akka.WithProjection<ItemCount>("old", all).WithProjection<ItemCount>("new", all));
+        await using var fixture = await MemoryApp.StartAsync(
+            declare: app => app.AddProjection<ItemCount>("old").AddProjection<ItemCount>("new"));
         var error = Assert.Throws<ConfigurationException>(fixture.Services.GetRequiredService<TypedGroup<string, int>>);
         Assert.StartsWith("several projections fit", error.Message, StringComparison.Ordinal);
-        Assert.Equal("new", fixture.Services.GetRequiredService<IRequiredGroup<ItemCount>>().Group.Id.Value);
     }
 
-    internal static void AddShop(AkkaConfigurationBuilder akka, ShardOptions shards) => akka
-        .WithJournal(new ReplicatedJournalOptions(), journal => journal.AddWriteEventAdapter<Tagger>("tags", [typeof(Cart.Added)]))
-        .WithProjection<ItemCount>("items", Persistence.Projections.Source.Tag("item"))
-        .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), new Cart.Extractor(), shards);
+    internal static void AddShop(ActorsBuilder app, ShardOptions shards) => app
+        .AddProjection<ItemCount>("items", Persistence.Projections.Source.Tag("item"))
+        .ConfigureAkka(akka => akka
+            .WithJournal(new ReplicatedJournalOptions(), journal => journal.AddWriteEventAdapter<Tagger>("tags", [typeof(Cart.Added)]))
+            .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), new Cart.Extractor(), shards));
 
     internal static async Task<string> AddAsync(IActorRef cart, string item) =>
         string.Join(' ', (await cart.Ask<Cart.Contents>(new Cart.Add("7", item), Patience)).Items);

@@ -1,0 +1,53 @@
+using Actors.Hosting;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Microsoft.Extensions.Hosting;
+using static Actors.Wire.AkkaInternals;
+
+namespace Actors.Persistence.Members;
+
+/// <summary>Ends a process whose sharding would look for remembered entities in Akka's default store, while a journal has them.</summary>
+internal sealed class RememberedEntityCheck(ActorSystem system, IHostApplicationLifetime? host)
+{
+    private const string Store = "akka.cluster.sharding.remember-entities-store";
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly HashSet<string> _checked = [];
+
+    /// <summary>Code may start a region at any time.</summary>
+    public void Start() => IHostedNode.Of(system).Node.Jobs.Repeat("look for remembered entities", Interval, _ => CheckAsync());
+
+    private async Task CheckAsync()
+    {
+        if (!system.HasExtension<ClusterSharding>())
+            return;
+        foreach (var name in ClusterSharding.Get(system).ShardTypeNames.Except(_checked).ToList())
+        {
+            if (await IsInUnusedJournalAsync(name).ConfigureAwait(false))
+            {
+                RefusedProcess.End(host, system.Log, $"the journal has remembered entities of '{name}', which sharding would not start: "
+                    + $"set {Store} = eventsourced, or ddata to forget them");
+            }
+
+            _checked.Add(name);
+        }
+    }
+
+    private async Task<bool> IsInUnusedJournalAsync(string name)
+    {
+        var region = ClusterSharding.Get(system).ShardRegion(name) as ActorRefWithCell;
+        var settings = region?.Underlying.Props.Arguments.OfType<ClusterShardingSettings>().FirstOrDefault();
+        if (settings is not { RememberEntities: true, RememberEntitiesStore: RememberEntitiesStore.DData })
+            return false;
+        if (settings.StateStoreMode is StateStoreMode.Persistence)      // with it, Akka takes the journal whatever the store is
+            return false;
+        var config = system.Settings.Config;
+        var plugin = settings.JournalPluginId is [_, ..] own ? own : config.GetString("akka.persistence.journal.plugin");
+        if (!new PluginSettings(config).Ids.Contains(plugin))
+            return false;
+        var id = $"{ShardingActors.ShardIdPrefix}{name}{ShardingActors.Coordinator}";
+        return await PersistenceGroups.Of(system).DataOf(plugin).ReaderAsync(id).ConfigureAwait(false) is { } journal
+            && await journal.HighestAsync(id).ConfigureAwait(false) > 0;
+    }
+}

@@ -132,7 +132,9 @@ public sealed class DevelopmentNodeTests : IDisposable
     {
         using var front = HostOf(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering()
             .WithShardRegionProxy<Cart>("carts", roleName: null!, new Cart.Extractor()));
-        using var host = NodeOf(app => AddShop(app, new ShardOptions()));
+
+        // The front end has no node, so it reads no names.
+        using var host = NodeOf(app => AddShop(app.ConfigureNamedTypes(names => names.ReadOnly = true), new ShardOptions()));
         await Task.WhenAll(front.StartAsync(), host.StartAsync());
 
         await ClusterOf(front).JoinAsync(ClusterOf(host).SelfAddress).WaitAsync(Patience);

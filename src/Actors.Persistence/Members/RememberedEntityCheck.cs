@@ -16,15 +16,15 @@ internal sealed class RememberedEntityCheck(ActorSystem system, IHostApplication
     private readonly HashSet<string> _checked = [];
 
     /// <summary>Code may start a region at any time.</summary>
-    public void Start() => IHostedNode.Of(system).Node.Jobs.Repeat("look for remembered entities", Interval, _ => CheckAsync());
+    public void Start() => IHostedNode.Of(system).Node.Jobs.Repeat("look for remembered entities", Interval, CheckAsync);
 
-    private async Task CheckAsync()
+    private async Task CheckAsync(CancellationToken stop)
     {
         if (!system.HasExtension<ClusterSharding>())
             return;
         foreach (var name in ClusterSharding.Get(system).ShardTypeNames.Except(_checked).ToList())
         {
-            if (await IsInUnusedJournalAsync(name).ConfigureAwait(false))
+            if (await IsInUnusedJournalAsync(name, stop).ConfigureAwait(false))
             {
                 RefusedProcess.End(host, system.Log, $"the journal has remembered entities of '{name}', which sharding would not start: "
                     + $"set {Store} = eventsourced, or ddata to forget them");
@@ -34,7 +34,7 @@ internal sealed class RememberedEntityCheck(ActorSystem system, IHostApplication
         }
     }
 
-    private async Task<bool> IsInUnusedJournalAsync(string name)
+    private async Task<bool> IsInUnusedJournalAsync(string name, CancellationToken stop)
     {
         var region = ClusterSharding.Get(system).ShardRegion(name) as ActorRefWithCell;
         var settings = region?.Underlying.Props.Arguments.OfType<ClusterShardingSettings>().FirstOrDefault();
@@ -42,12 +42,13 @@ internal sealed class RememberedEntityCheck(ActorSystem system, IHostApplication
             return false;
         if (settings.StateStoreMode is StateStoreMode.Persistence)      // with it, Akka takes the journal whatever the store is
             return false;
-        var config = system.Settings.Config;
-        var plugin = settings.JournalPluginId is [_, ..] own ? own : config.GetString("akka.persistence.journal.plugin");
-        if (!new PluginSettings(config).Ids.Contains(plugin))
-            return false;
-        var id = $"{ShardingActors.ShardIdPrefix}{name}{ShardingActors.Coordinator}";
-        return await PersistenceGroups.Of(system).DataOf(plugin).ReaderAsync(id).ConfigureAwait(false) is { } journal
-            && await journal.HighestAsync(id).ConfigureAwait(false) > 0;
+        var prefix = $"{ShardingActors.ShardIdPrefix}{name}Shard/";
+        foreach (var journal in JournalView.AllOf(system))
+        {
+            if ((await journal.IdsAsync(prefix, after: "", limit: 1, onlyWithSkipped: false, stop).ConfigureAwait(false)).Ids.Count > 0)
+                return true;
+        }
+
+        return false;
     }
 }

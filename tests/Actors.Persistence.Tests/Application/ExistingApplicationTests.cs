@@ -157,7 +157,8 @@ public sealed class ExistingApplicationTests : IDisposable
         await using var app = AppWith("unused = on");
         await app.StartAsync();
 
-        await app.LogsAsync("is refused, and ends: the journal has remembered entities of 'diaries'");
+        await Eventually.TrueAsync("the node says why it ends", () =>
+            Warnings.Of(app.System).Any(line => line.Contains("the journal has remembered entities of 'diaries'")));
         await app.Web.WaitForShutdownAsync().WaitAsync(DiaryApp.Patience);
         Assert.Equal(1, Environment.ExitCode);
         Environment.ExitCode = 0;

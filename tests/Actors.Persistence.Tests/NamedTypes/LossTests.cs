@@ -124,7 +124,7 @@ public sealed class LossTests : IAsyncLifetime
     {
         var system = await StartAsync(akka => akka
             .WithNamesOf<State>(names => names.ReadOnly = true)
-            .AddHocon("akka.actor.serialization-bindings { \"System.Object\" = bytes }", HoconAddMode.Prepend));
+            .WithCustomSerializer("other", [typeof(object)], system => new NullSerializer(system)));
         Assert.Contains("tries only the values of the replicated journal", Assert.Single(_warnings.Lines));
 
         new PayloadCodec(system, serializer: null).Encode(new State { Cached = Used("a") });

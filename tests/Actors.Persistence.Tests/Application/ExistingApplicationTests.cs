@@ -157,14 +157,16 @@ public sealed class ExistingApplicationTests : IDisposable
         await using var app = AppWith("unused = on");
         await app.StartAsync();
 
-        await Eventually.TrueAsync("the node says why it ends", () =>
-            Warnings.Of(app.System).Any(line => line.Contains("the journal has remembered entities of 'diaries'")));
+        await app.LogsAsync("is refused, and ends: the journal has remembered entities of 'diaries'");
         await app.Web.WaitForShutdownAsync().WaitAsync(DiaryApp.Patience);
         Assert.Equal(1, Environment.ExitCode);
         Environment.ExitCode = 0;
 
-        DiaryApp AppWith(string hocon) => AppOf(Node, isFirst: true, akka => akka.AddHocon(hocon, HoconAddMode.Prepend), all =>
-            all.AddEntity<Diary>("diaries", new ShardOptions { RememberEntities = true }));
+        DiaryApp AppWith(string hocon) => AppOf(
+            Node,
+            isFirst: true,
+            akka => akka.AddHocon(hocon, HoconAddMode.Prepend).ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()),
+            all => all.AddEntity<Diary>("diaries", new ShardOptions { RememberEntities = true }));
     }
 
     // Akka.Hosting.TestKit builds its host like this.

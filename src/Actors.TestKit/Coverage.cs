@@ -1,7 +1,7 @@
 namespace Actors.TestKit;
 
 /// <summary>Counts how often each <c>Sometimes</c> happened in a sweep of seeds. If one never happened, the sweep does not test that case.</summary>
-public sealed class Coverage
+internal sealed class Coverage
 {
     private readonly Lock _lock = new();
     private readonly SortedDictionary<string, long> _counts = new(StringComparer.Ordinal);

@@ -55,8 +55,8 @@ internal static class Program
                 var bank = ListedSamples.RunBankAsync(node, folder, Number(port)!.Value, restores: rest is ["--restore"]);
                 await await Task.WhenAny(bank, Task.Run(Console.In.ReadToEnd));
                 return 0;
-            case ["carts" or "carts-in-old-form", var node, var folder, .. var ports]:
-                await ListedSamples.RunCartsAsync(node, [.. ports.Select(port => Number(port)!.Value)], folder, args[0] != "carts");
+            case ["carts", var node, var folder, .. var ports]:
+                await ListedSamples.RunCartsAsync(node, [.. ports.Select(port => Number(port)!.Value)], folder);
                 return 0;
             case ["soak", "--minutes", var first, "--seed", var second] when Number(first) is > 0 and var minutes && Number(second) is { } seed:
                 return await SoakRun.RunAsync(minutes, seed) ? 0 : 1;

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Configuration;
 namespace Actors.Hosting.Configuration;
 
 /// <summary>Reads a node's settings from the configuration of .NET, such as appsettings.json and environment variables.</summary>
-public static class NodeConfiguration
+internal static class NodeConfiguration
 {
     /// <summary>The value that names a HOCON file.</summary>
     internal const string FileKey = "ACTORS_CONFIG";

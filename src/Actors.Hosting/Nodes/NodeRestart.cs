@@ -8,7 +8,7 @@ namespace Actors.Hosting;
 /// an actor system that has left one cannot join another. So the host stops, and the node joins the others when the program starts it again. <c>actors node</c>
 /// does that by itself.
 /// </remarks>
-public sealed class NodeRestart
+internal sealed class NodeRestart
 {
     private readonly IHostApplicationLifetime _host;
 

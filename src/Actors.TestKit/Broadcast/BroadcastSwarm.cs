@@ -8,7 +8,7 @@ namespace Actors.TestKit;
 /// Tests broadcast under all faults that its fault model allows. The seeds go through all legal specifications, and each chooses size, timings, faults and
 /// load.
 /// </summary>
-public static class BroadcastSwarm
+internal static class BroadcastSwarm
 {
     private static readonly TimeSpan Begin = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(20);

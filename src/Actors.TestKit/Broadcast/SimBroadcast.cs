@@ -10,7 +10,7 @@ using Akka.Actor;
 namespace Actors.TestKit;
 
 /// <summary>A broadcast group in a simulation: the real participants on simulated nodes. Tests watch their messages and deliveries.</summary>
-public sealed class SimBroadcast
+internal sealed class SimBroadcast
 {
     private readonly Simulation _simulation;
     private readonly BroadcastSettings _settings;
@@ -177,7 +177,7 @@ public sealed class SimBroadcast
 }
 
 /// <summary>Connects a simulation's codec with the broadcast group in it.</summary>
-public sealed class SimBroadcastOptions
+internal sealed class SimBroadcastOptions
 {
     /// <summary>The members that lie instead of running a participant. Null for none.</summary>
     internal Conspiracy? Liars { get; set; }

@@ -4,7 +4,7 @@ namespace Actors.TestKit;
 
 /// <summary>An operation on one key of a key-value store.</summary>
 /// <param name="Key">The key.</param>
-public abstract record KeyValueOperation(string Key)
+internal abstract record KeyValueOperation(string Key)
 {
     /// <summary>Sets the value.</summary>
     public sealed record Put(string Key, string Value) : KeyValueOperation(Key);
@@ -25,18 +25,18 @@ public abstract record KeyValueOperation(string Key)
 /// <summary>The answer to a client of a key-value store.</summary>
 /// <param name="Ok">True when the operation was done. Always true for a put and a get.</param>
 /// <param name="Value">The value read by a get (null: none), or the sum of an increment; otherwise null.</param>
-public readonly record struct KeyValueResult(bool Ok, string? Value = null);
+internal readonly record struct KeyValueResult(bool Ok, string? Value = null);
 
 /// <summary>The value under one key, present or not.</summary>
 /// <param name="Value">Null when there is none.</param>
-public readonly record struct KeyValueState(string? Value)
+internal readonly record struct KeyValueState(string? Value)
 {
     /// <summary>Hashes only the beginning of the value, because a search calls this often, and long values usually differ at their beginning.</summary>
     public override int GetHashCode() => Value is null ? 0 : string.GetHashCode(Value.AsSpan(0, Math.Min(Value.Length, 16)));
 }
 
 /// <summary>A key-value store in which each key is a register of its own.</summary>
-public sealed class KeyValueModel : ISequentialModel<KeyValueState, KeyValueOperation, KeyValueResult>
+internal sealed class KeyValueModel : ISequentialModel<KeyValueState, KeyValueOperation, KeyValueResult>
 {
     /// <inheritdoc/>
     public KeyValueState Initial => default;

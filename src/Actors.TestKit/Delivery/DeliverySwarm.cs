@@ -10,7 +10,7 @@ namespace Actors.TestKit;
 /// Tests reliable links under all faults at once. Each seed chooses guarantee, ack level, durability, windows, faults and load. Safety is checked at every
 /// step, liveness after all faults have ended.
 /// </summary>
-public sealed class DeliverySwarm
+internal sealed class DeliverySwarm
 {
     internal const string InboxName = "inbox";
 

@@ -12,7 +12,7 @@ namespace Actors.TestKit;
 /// <param name="Name">The name on the command line, such as <c>chain-loses-its-head</c>.</param>
 /// <param name="Title">What happens, in one sentence.</param>
 /// <param name="Play">Plays it into a recording.</param>
-public sealed record Scene(string Name, string Title, Action<RunRecording> Play)
+internal sealed record Scene(string Name, string Title, Action<RunRecording> Play)
 {
     private static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan Settled = TimeSpan.FromSeconds(2);

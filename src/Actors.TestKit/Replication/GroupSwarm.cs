@@ -10,7 +10,7 @@ namespace Actors.TestKit;
 /// Runs a replicated group under many kinds of faults at once. Each seed chooses the size, commit rule, read mode, timings, limits, faults and workload. The run first
 /// checks safety. Then all faults end, and it checks liveness.
 /// </summary>
-public static class GroupSwarm
+internal static class GroupSwarm
 {
     /// <summary>
     /// A history with many unknown outcomes cannot be decided in reasonable time. The search ends after this number of states; the other invariants are still

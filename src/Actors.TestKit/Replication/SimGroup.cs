@@ -10,7 +10,7 @@ using Akka.Actor;
 namespace Actors.TestKit;
 
 /// <summary>A replicated group in a simulation. The shipped actors run on simulated nodes, and are checked from outside by their messages, disks and state machines.</summary>
-public sealed class SimGroup
+internal sealed class SimGroup
 {
     private const string WatchResumed = "a watcher resumed";
     private const string Rested = "a group rested";
@@ -312,7 +312,7 @@ internal sealed class Stopper(IActorRef replicas) : UntypedActor
 }
 
 /// <summary>Connects the codec of a simulation with its group.</summary>
-public sealed class SimGroupOptions
+internal sealed class SimGroupOptions
 {
     internal Action<ReplicationMessage> Observer { get; set; } = _ => { };
 

@@ -3,7 +3,7 @@ namespace Actors.TestKit;
 /// <summary>A protocol that is tested under many kinds of faults at once. Each seed is one run, and chooses sizes, settings, faults and workload.</summary>
 /// <param name="Protocol">The protocol's name on the command line, such as <c>primary-backup</c>.</param>
 /// <param name="Run">Runs one seed, with the values that it must not choose, a plan of faults that replaces its own (or null), and trace settings.</param>
-public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?, SimulationOptions, SwarmRun> Run)
+internal sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?, SimulationOptions, SwarmRun> Run)
 {
     /// <summary>The seeds up to here are known to find rare mistakes. Faults that would shift their runs begin above it.</summary>
     internal const int RecordedSeeds = 400;

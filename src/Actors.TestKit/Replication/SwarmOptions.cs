@@ -3,7 +3,7 @@ using Actors.Membership;
 namespace Actors.TestKit;
 
 /// <summary>Values that are the same in every run of a swarm, instead of chosen by each seed.</summary>
-public sealed record SwarmOptions
+internal sealed record SwarmOptions
 {
     /// <summary>The largest group that a seed chooses.</summary>
     public const int MaxNodes = 7;

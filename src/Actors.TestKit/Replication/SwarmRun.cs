@@ -10,7 +10,7 @@ namespace Actors.TestKit;
 /// <param name="TraceHash">The same for equal runs.</param>
 /// <param name="Failure">The violation. Null when there was none.</param>
 /// <param name="Plan">The faults of the run.</param>
-public sealed record SwarmRun(
+internal sealed record SwarmRun(
     long Seed, long Steps, TimeSpan VirtualTime, int Operations, IReadOnlyDictionary<FaultKind, long> Faults,
     IReadOnlyDictionary<string, long> Sometimes, ulong TraceHash, SimulationFailedException? Failure, FaultPlan Plan)
 {

@@ -1,7 +1,7 @@
 namespace Actors.TestKit;
 
 /// <summary>Runs a range of seeds of one protocol on several threads. Each simulation runs on one thread. The result does not depend on the number of threads.</summary>
-public sealed class SwarmSweep
+internal sealed class SwarmSweep
 {
     /// <summary>Only a sweep with at least this number of seeds is expected to see every event that a good sweep must see.</summary>
     public const int SeedsToSeeEverything = 300;

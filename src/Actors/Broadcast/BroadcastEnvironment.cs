@@ -7,7 +7,7 @@ namespace Actors.Broadcast;
 
 /// <summary>The surroundings of a participant. Production and simulation supply different ones.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BroadcastEnvironment
+internal sealed record BroadcastEnvironment
 {
     private readonly ConcurrentDictionary<GroupId, DeliveryCounter> _counters = [];
 

@@ -14,7 +14,7 @@ internal sealed record ForParticipant(GroupId Group, object Message) : INoSerial
 /// earlier one.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BroadcastNode : UntypedActor
+internal sealed class BroadcastNode : UntypedActor
 {
     /// <summary>The name of the top-level actor.</summary>
     public const string Name = "broadcast";

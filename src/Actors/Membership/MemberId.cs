@@ -24,7 +24,7 @@ public readonly record struct Incarnation(UInt128 Value)
 /// <param name="Node">The machine.</param>
 /// <param name="Incarnation">The machine's data folder.</param>
 /// <param name="Joined">The position of the view entry that added the member. <see cref="LogPosition.Zero"/> for the members of the first view.</param>
-public readonly record struct MemberId(NodeId Node, Incarnation Incarnation, LogPosition Joined) : IComparable<MemberId>
+internal readonly record struct MemberId(NodeId Node, Incarnation Incarnation, LogPosition Joined) : IComparable<MemberId>
 {
     /// <summary>True for the default value: no membership.</summary>
     public bool IsNone => Node.IsNone;

@@ -4,7 +4,7 @@ namespace Actors.Membership;
 /// <param name="Members">The replicas that vote and acknowledge, in the order in which they joined. At least one.</param>
 /// <param name="Learners">The replicas that receive the log and count in no quorum.</param>
 /// <remarks>An immutable value. Use <see cref="SameAs"/> to compare the members and learners of two views.</remarks>
-public sealed record View(IReadOnlyList<MemberId> Members, IReadOnlyList<MemberId> Learners)
+internal sealed record View(IReadOnlyList<MemberId> Members, IReadOnlyList<MemberId> Learners)
 {
     private readonly IReadOnlyList<NodeId>? _nodes;
 
@@ -54,7 +54,7 @@ public sealed record View(IReadOnlyList<MemberId> Members, IReadOnlyList<MemberI
 }
 
 /// <summary>Arithmetic of majorities.</summary>
-public static class Quorum
+internal static class Quorum
 {
     /// <summary>The size of a majority of <paramref name="members"/>: more than half. Any two majorities share a member.</summary>
     public static int Majority(int members) => members / 2 + 1;

@@ -5,7 +5,7 @@ namespace Actors.Replication;
 
 /// <summary>The environment of a node's replicas. A simulation supplies another one than production.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicationEnvironment
+internal sealed record ReplicationEnvironment
 {
     /// <summary>The cluster's name. Nodes of different clusters refuse each other.</summary>
     public required string Cluster { get; init; }

@@ -5,7 +5,7 @@ namespace Actors.Storage;
 
 /// <summary>Compares byte arrays by content, as unsigned bytes. Every <see cref="Table"/> is sorted in this order.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BytesComparer : IComparer<byte[]>, IEqualityComparer<byte[]>
+internal sealed class BytesComparer : IComparer<byte[]>, IEqualityComparer<byte[]>
 {
     /// <summary>The one instance.</summary>
     public static readonly BytesComparer Instance = new();

@@ -7,7 +7,7 @@ namespace Actors.Storage;
 /// Each table is an immutable sorted set. A write replaces all changed tables at once. So readers need no lock and never see half a write, and a scan keeps the
 /// view that it began with. Keys and values are copied in and out, as in a store on disk.
 /// </remarks>
-public sealed class InMemoryStore : IStore
+internal sealed class InMemoryStore : IStore
 {
     private static readonly ImmutableSortedSet<Pair> Empty = ImmutableSortedSet.Create<Pair>(ByKey.Instance);
 

@@ -19,7 +19,7 @@ internal interface IKnowsLoad
 }
 
 /// <summary>The machine's own clocks. <see cref="Elapsed"/> includes suspensions where the system reports them.</summary>
-public sealed class SystemClock : IClock, IKnowsLoad
+internal sealed class SystemClock : IClock, IKnowsLoad
 {
     /// <summary>The one instance.</summary>
     public static readonly SystemClock Instance = new();

@@ -24,12 +24,6 @@ internal sealed partial class CountingProcess(string name, IEnumerable<string> n
         _process.Start();
     }
 
-    public void Wipe()
-    {
-        _process!.Kill();
-        Directory.Delete(_folder.File(name), recursive: true);
-    }
-
     /// <summary>Waits for further steps of each counter. A number that comes twice shows that an answered write was lost.</summary>
     public Task ProgressAsync(params string[] counters) => Task.WhenAll(counters.Select(async counter =>
     {

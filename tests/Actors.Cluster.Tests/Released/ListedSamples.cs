@@ -31,10 +31,8 @@ internal static class ListedSamples
         await bank.RunAsync($"http://127.0.0.1:{firstPort + 3 + node[1] - '1'}");
     }
 
-    /// <param name="keepsOldForm">True for a roll-out beside nodes that do not read the declared names yet.</param>
-    public static Task RunCartsAsync(string node, IReadOnlyList<int> ports, string folder, bool keepsOldForm) =>
+    public static Task RunCartsAsync(string node, IReadOnlyList<int> ports, string folder) =>
         CartNode.RunAsync(SettingsOf("shop", node, ports, folder), carts => carts
-            .ConfigureNamedTypes(names => names.ReadOnly = keepsOldForm)
             .ConfigureAkka(
                 akka => akka.WithClustering(new() { SeedNodes = [.. ports.Select(port => $"akka.tcp://shop@127.0.0.1:{port}")] })));
 

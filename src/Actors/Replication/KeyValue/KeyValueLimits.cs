@@ -4,7 +4,7 @@ namespace Actors.Replication.KeyValue;
 
 /// <summary>The limits of the key-value machine. The client refuses larger requests before it sends them, and the machine refuses them as well.</summary>
 /// <remarks>With these limits the largest command and the largest page are below the 72 kB of a group's <c>max-command-bytes</c>, and so below a default frame of Akka.Remote.</remarks>
-public static class KeyValueLimits
+internal static class KeyValueLimits
 {
     /// <summary>The length of the longest key in bytes. The shortest key has 1 byte.</summary>
     public const int MaxKeyBytes = 1024;

@@ -33,7 +33,7 @@ internal sealed record ServeRequests(GroupId Name, IActorRef Server) : INoSerial
 /// when they have done so, or when that has taken too long.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PrepareToStop : INoSerializationVerificationNeeded
+internal sealed class PrepareToStop : INoSerializationVerificationNeeded
 {
     /// <summary>The one instance.</summary>
     public static readonly PrepareToStop Instance = new();
@@ -41,7 +41,7 @@ public sealed class PrepareToStop : INoSerializationVerificationNeeded
 
 /// <summary>The node's groups can continue without it, or it has waited long enough. Each replica tells its node the same.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReadyToStop : INoSerializationVerificationNeeded
+internal sealed class ReadyToStop : INoSerializationVerificationNeeded
 {
     /// <summary>The one instance.</summary>
     public static readonly ReadyToStop Instance = new();

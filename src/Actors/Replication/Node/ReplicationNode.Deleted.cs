@@ -9,7 +9,7 @@ namespace Actors.Replication;
 internal sealed record DropDeleted : INoSerializationVerificationNeeded;
 
 // The groups that were deleted. Their ids are never used again.
-public sealed partial class ReplicationNode
+internal sealed partial class ReplicationNode
 {
     private readonly HashSet<GroupId> _ending = [];     // their replicas may still write
     private IActorRef? _deletedGroups;

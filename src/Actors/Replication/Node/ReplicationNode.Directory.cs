@@ -4,7 +4,7 @@ using Akka.Actor;
 namespace Actors.Replication;
 
 // The questions to the directory that all groups of this node share: they renew leases, and find records that are in doubt.
-public sealed partial class ReplicationNode
+internal sealed partial class ReplicationNode
 {
     private static readonly TimeSpan DoubtInterval = TimeSpan.FromSeconds(10);
     private readonly SortedSet<GroupId> _readers = [];      // this node reads by a lease in these chains

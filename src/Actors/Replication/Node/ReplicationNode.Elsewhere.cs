@@ -6,7 +6,7 @@ using Akka.Event;
 namespace Actors.Replication;
 
 // The groups that this node does not belong to.
-public sealed partial class ReplicationNode
+internal sealed partial class ReplicationNode
 {
     private readonly GroupsElsewhere _elsewhere;
 

@@ -6,7 +6,7 @@ using Akka.Actor;
 namespace Actors.Replication;
 
 // One heartbeat to each other node, for all idle groups.
-public sealed partial class ReplicationNode
+internal sealed partial class ReplicationNode
 {
     private readonly NodeBeats _beats = new();
     private TimeSpan _beatInterval;

@@ -18,7 +18,7 @@ internal sealed record CountedRequests(Requests Requests, RequestBudget.Account 
 }
 
 // Bounds the requests that wait for busy replicas.
-public sealed partial class ReplicationNode
+internal sealed partial class ReplicationNode
 {
     private readonly Dictionary<IActorRef, RequestBudget.Account> _mailboxes = [];
 

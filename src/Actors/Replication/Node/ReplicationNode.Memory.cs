@@ -3,7 +3,7 @@ using Actors.Storage;
 namespace Actors.Replication;
 
 // The replicas of this node have equal shares of its memory.
-public sealed partial class ReplicationNode
+internal sealed partial class ReplicationNode
 {
     private GroupMemory _share = GroupMemory.Unlimited;
 

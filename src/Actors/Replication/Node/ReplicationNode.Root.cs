@@ -12,7 +12,7 @@ namespace Actors.Replication;
 internal sealed record DeleteCopy(GroupId Group, byte[] Membership, LogPosition LeftOutBy) : INoSerializationVerificationNeeded;
 
 // How this node follows the root: where its clients look, which replicas it starts or stops, and which copies it deletes.
-public sealed partial class ReplicationNode
+internal sealed partial class ReplicationNode
 {
     private readonly HashSet<GroupId> _barred = [];
     private readonly Dictionary<GroupId, (int Level, bool RunsOnce)> _machineLevels = [];

@@ -8,7 +8,7 @@ namespace Actors.Replication;
 internal sealed record SpaceChanged(SpaceLevel Before) : INoSerializationVerificationNeeded;
 
 // Tells the replicas and the operator when the volume fills up, or has space again.
-public sealed partial class ReplicationNode
+internal sealed partial class ReplicationNode
 {
     private (SpaceLevel Level, long Total) _volume;
 

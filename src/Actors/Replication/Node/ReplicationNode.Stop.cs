@@ -3,7 +3,7 @@ using Akka.Actor;
 namespace Actors.Replication;
 
 // Before the node stops, its replicas leave their views and hand over the groups that they lead. At last they store their states.
-public sealed partial class ReplicationNode
+internal sealed partial class ReplicationNode
 {
     /// <summary>The longest time for which a stop waits for the replicas.</summary>
     internal static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(3);

@@ -5,7 +5,7 @@ using Akka.Event;
 namespace Actors.Replication;
 
 // A replica that hangs or keeps failing in its state machine cannot say so. The node reports it, or the replica would seem to be lost.
-public sealed partial class ReplicationNode
+internal sealed partial class ReplicationNode
 {
     private readonly Dictionary<GroupId, MachineWatchdog> _watchdogs = [];
     private readonly StrikeReporter? _strikes;

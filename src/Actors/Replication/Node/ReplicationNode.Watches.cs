@@ -5,7 +5,7 @@ using Akka.Actor;
 namespace Actors.Replication;
 
 // The watches of this node. Each of them gets its changes or ends: none may stay open and silent.
-public sealed partial class ReplicationNode
+internal sealed partial class ReplicationNode
 {
     private readonly Dictionary<GroupId, HashSet<ChannelWriter<GroupEvent>>> _watches = [];     // those that were sent to a replica
 

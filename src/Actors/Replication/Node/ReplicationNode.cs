@@ -20,7 +20,7 @@ namespace Actors.Replication;
 /// <para>A replica asks its group whether the node belongs to it, and ends if not; see <see cref="GroupsElsewhere"/>.</para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class ReplicationNode : UntypedActor, IWithTimers
+internal sealed partial class ReplicationNode : UntypedActor, IWithTimers
 {
     private const int MaxKeptMessages = 2048;
 

@@ -28,7 +28,7 @@ public sealed record BackupInfo(string Cluster, GroupId Group, string StateMachi
 /// last checksum covers the whole backup, and is its id. It guards against damage and mistakes, not against an adversary.
 /// </para>
 /// </remarks>
-public static class BackupFile
+internal static class BackupFile
 {
     /// <summary>The size of a chunk. With its key and the header of its log entry it fits one message between nodes.</summary>
     internal const int ChunkBytes = GroupSettings.MaxBatchBytes;

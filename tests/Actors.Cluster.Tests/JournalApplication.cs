@@ -1,7 +1,5 @@
 using System.Runtime.Serialization;
-using Actors.Hosting;
 using Actors.Hosting.Http;
-using Actors.Persistence;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Hosting;

@@ -1,8 +1,6 @@
 using System.Net;
 using System.Net.ServerSentEvents;
-using Actors.Hosting;
 using Actors.Hosting.Http;
-using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging;

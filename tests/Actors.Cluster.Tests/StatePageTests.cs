@@ -1,10 +1,8 @@
-using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Typed;
 using Akka.Hosting;
-using Akka.Remote.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;

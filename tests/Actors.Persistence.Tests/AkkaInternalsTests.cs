@@ -6,7 +6,6 @@ using Actors.Hosting;
 using Actors.Hosting.Connections;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Failover;
-using Actors.TestKit;
 using Actors.Timing;
 using Akka.Actor;
 using Akka.Actor.Setup;

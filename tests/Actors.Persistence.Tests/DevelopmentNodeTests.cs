@@ -1,7 +1,6 @@
 using Actors.Carts;
 using Actors.Clustering;
 using Actors.Hosting;
-using Actors.Hosting.Http;
 using Actors.Membership;
 using Actors.Replication.KeyValue;
 using Actors.Storage;

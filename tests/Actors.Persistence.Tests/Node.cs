@@ -1,5 +1,4 @@
 using Actors.Carts;
-using Actors.Hosting;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Hosting.SBR;

@@ -1,8 +1,6 @@
 using Actors.Carts;
 using Actors.Hosting;
-using Actors.Hosting.Connections;
 using Actors.Persistence.Projections;
-using Actors.TestKit;
 using Actors.Typed;
 using Akka.Actor;
 using Akka.Cluster.Hosting;

@@ -1,5 +1,4 @@
 using Actors.Carts;
-using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Actors.Hosting.Http;
 using Actors.Persistence;

@@ -5,7 +5,6 @@ using Actors.Persistence;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Akka.Coordination;
-using Akka.Hosting;
 using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Actors.Carts;
 using Actors.Hosting.Projections;
-using Actors.Persistence;
 using Actors.Persistence.Projections;
 using Akka.Persistence.Query;
 using static Microsoft.Playwright.Assertions;

@@ -2,9 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Text.RegularExpressions;
 using Actors.Carts;
-using Actors.Persistence;
 using Actors.Persistence.Projections;
-using Akka.Hosting;
 using Akka.Persistence.Query;
 
 namespace Actors.Cluster.Tests;

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Actors.Hosting;
 using Actors.Typed;
 using Microsoft.AspNetCore.Builder;
 

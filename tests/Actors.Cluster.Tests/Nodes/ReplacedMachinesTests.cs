@@ -1,5 +1,4 @@
 using System.Globalization;
-using Actors.Persistence;
 using Actors.TestKit;
 
 namespace Actors.Cluster.Tests;

@@ -1,8 +1,6 @@
 using Actors.Hosting;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
-using Akka.Actor;
-using Akka.Configuration;
 
 namespace Actors.Cluster.Tests;
 

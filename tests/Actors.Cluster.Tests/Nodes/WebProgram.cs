@@ -1,5 +1,4 @@
 using Actors.Hosting;
-using Actors.Hosting.Configuration;
 using Actors.Hosting.Http;
 using Akka.Hosting;
 using Microsoft.AspNetCore.Builder;

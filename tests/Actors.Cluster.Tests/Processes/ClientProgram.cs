@@ -2,8 +2,6 @@ using System.Text;
 using Actors.Hosting;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
-using Akka.Actor;
-using Akka.Configuration;
 
 namespace Actors.Cluster.Tests;
 

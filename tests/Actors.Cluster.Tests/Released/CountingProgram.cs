@@ -4,11 +4,7 @@ using Actors.Hosting;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
-using Akka.Actor;
-using Akka.Cluster.Hosting;
-using Akka.Configuration;
 using Akka.Hosting;
-using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

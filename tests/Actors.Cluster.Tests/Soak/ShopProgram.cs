@@ -1,8 +1,6 @@
 using Actors.Carts;
-using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.Membership;
-using Actors.Persistence;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Akka.Actor;

@@ -1,11 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
-using System.Threading.Channels;
 using Actors.Hosting;
 using Actors.Membership;
 using Actors.Node;
 using Actors.Replication;
-using Actors.Replication.Operations;
 using Actors.Tests.StorageTests;
 using Actors.Tests.TypedTests;
 using Actors.Typed;

@@ -5,7 +5,6 @@ using System.Security.Authentication;
 using Actors.Delivery;
 using Actors.Hosting;
 using Actors.Node;
-using Actors.Replication;
 using Actors.Tests.StorageTests;
 using Actors.Wire;
 using Akka.Actor;

@@ -1,6 +1,5 @@
 using Actors.Hosting;
 using Actors.Hosting.Http;
-using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Actors.Tests.NodeTests;
 using Akka.Actor;

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text;
 using Actors.Hosting.Http;
 using Actors.Node.Commands;
-using Actors.Persistence;
 using Actors.Persistence.Projections;
 using Actors.Replication.KeyValue;
 using Actors.Tests.NodeTests;

@@ -1,6 +1,5 @@
 using Actors.Hosting.Http;
 using Actors.Hosting.Projections;
-using Actors.Persistence;
 using Actors.Persistence.Projections;
 using Actors.Tests.NodeTests;
 using Akka.Actor;

@@ -1,6 +1,4 @@
 using Actors.Clustering;
-using Actors.Hosting;
-using Actors.Hosting.Http;
 using Actors.TestKit;
 using Actors.Typed;
 using Akka.Actor;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Serialization;
-using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Members;
 using Actors.Persistence.Projections;

@@ -1,5 +1,3 @@
-using Actors.Hosting;
-using Actors.TestKit;
 using Actors.Typed;
 using Microsoft.Extensions.DependencyInjection;
 

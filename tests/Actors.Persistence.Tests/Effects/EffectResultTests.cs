@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Hosting;
 using Actors.Replication;
-using Actors.TestKit;
 using Actors.Typed;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Actors.Hosting;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Members;
-using Actors.TestKit;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;

@@ -3,7 +3,6 @@ using System.Collections.ObjectModel;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using Actors.Hosting;
-using Actors.TestKit;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;

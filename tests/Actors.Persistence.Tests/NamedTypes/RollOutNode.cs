@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Actors.Hosting;
 using Actors.Hosting.Journals;
 using Actors.Persistence.Projections;
 using Actors.Typed;

@@ -2,7 +2,6 @@ using System.Runtime.Serialization;
 using System.Text;
 using System.Text.Json.Serialization;
 using System.Threading.Channels;
-using Actors.Hosting;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;

@@ -2,7 +2,6 @@ using System.Runtime.Serialization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Actors.Hosting;
 using Actors.Hosting.Journals;
 using Actors.Typed;
 using Akka.Hosting;

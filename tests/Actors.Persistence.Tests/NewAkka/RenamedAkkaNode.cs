@@ -1,9 +1,5 @@
-using Actors.Hosting;
-using Actors.Hosting.Configuration;
 using Actors.Persistence.Tests.Application;
 using Akka.Configuration;
-using Akka.Hosting;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 

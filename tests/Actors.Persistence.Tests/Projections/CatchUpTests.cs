@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
 using Actors.Replication;

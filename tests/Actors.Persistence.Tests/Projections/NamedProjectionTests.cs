@@ -1,11 +1,7 @@
-using Actors.Hosting;
-using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Typed;
-using Akka.Cluster.Hosting;
 using Akka.Configuration;
 using Akka.Hosting;
-using Akka.Remote.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;

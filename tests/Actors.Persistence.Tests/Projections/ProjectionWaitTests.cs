@@ -1,4 +1,3 @@
-using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
 using Actors.Typed;

@@ -1,4 +1,3 @@
-using Actors.Hosting;
 using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Typed;

@@ -1,5 +1,4 @@
 using System.Runtime.Serialization;
-using Actors.TestKit;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Serialization;

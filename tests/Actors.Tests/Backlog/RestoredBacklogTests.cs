@@ -2,7 +2,6 @@ using Actors.Backups;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Tests.ClusteringTests;
-using Actors.Typed;
 
 namespace Actors.Tests.BacklogTests;
 

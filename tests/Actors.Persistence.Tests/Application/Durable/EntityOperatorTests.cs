@@ -1,5 +1,4 @@
 using System.Net;
-using Actors.Hosting;
 using Actors.Hosting.Journals;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;

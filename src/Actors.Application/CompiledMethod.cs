@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Reflection.Emit;
+using Actors.Typed;
 using Actors.Typed.RoundTrips;
 
 namespace Actors;
@@ -28,6 +29,24 @@ internal sealed class CompiledMethod(MethodBase method)
             types.AddRange(types[next].GetNestedTypes(Declared));
         return types.SelectMany(type => type.GetMethods(Declared).Concat<MethodBase>(type.GetConstructors(Declared)))
             .Select(each => new CompiledMethod(each));
+    }
+
+    /// <summary>As <see cref="AllOf"/>, and the methods that these call in the class's assembly, also through others.</summary>
+    public static IEnumerable<CompiledMethod> WithCallees(Type owner)
+    {
+        List<CompiledMethod> methods = [.. AllOf(owner)];
+        HashSet<int> seen = [];
+        for (var next = 0; next < methods.Count; next++)
+        {
+            var called = methods[next].Operands(OpCodes.Call, OpCodes.Callvirt).Select(call => call.Member).OfType<MethodBase>();
+            foreach (var callee in called.Where(IsHelper).Where(callee => seen.Add(callee.MetadataToken)))
+                methods.Add(new CompiledMethod(callee));
+        }
+
+        return methods;
+
+        // A union's own members look at its value.
+        bool IsHelper(MethodBase callee) => callee.Module == owner.Module && !UnionType.Is(callee.DeclaringType!);
     }
 
     /// <summary>The methods and types that the instructions name, in the order of the code.</summary>

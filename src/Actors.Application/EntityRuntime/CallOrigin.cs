@@ -19,6 +19,8 @@ internal sealed class CallOrigin(string entity, RequestId request, IReadOnlyList
     private AskTokens? _tokens;
     private CancellationTokenSource? _interruption;
 
+    public RequestId Request => request;
+
     public AskTokens Tokens => LazyInitializer.EnsureInitialized(ref _tokens, () => new AskTokens(entity, request));
 
     public CallerContext Context { get; init; } = CallerContext.Empty;
@@ -39,6 +41,9 @@ internal sealed class CallOrigin(string entity, RequestId request, IReadOnlyList
 
     /// <summary>True when the turn has stopped waiting for its handler. Nothing of this run is stored then.</summary>
     public bool WasInterrupted { get; set; }
+
+    /// <summary>True when the stop of this node has ended the turn, so that it must run again elsewhere.</summary>
+    public bool WasCutOff => HasLostRegion || WasInterrupted;
 
     public void NoteAsk() => HasAsked = true;
 

@@ -26,6 +26,10 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
 
     private RequestRunner Requests => field ??= new RequestRunner(entity, _inbox);
 
+    private WaitingTells Tells => _tells ??= new WaitingTells(entity);
+
+    private bool IsCutOffTell => Sender is not AskSender && Requests.Origin is { WasCutOff: true } && queue.IsShuttingDown;
+
     /// <summary>True while a request would pass <c>Tell</c>s in the inbox.</summary>
     private bool HoldsRequests => _tells is { HaveMoved: true } || _inbox.HoldsRequests;
 
@@ -92,16 +96,18 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
             RunAgainLater(message);
         else if (message is EntityRequest)
             Sender.Tell(answer, ActorRefs.NoSender);
-        else if (MayRunAgain(answer))
-            RunAgainLater(message);
+        else if (IsCutOffTell)
+            MoveLater(message);
         else
             AnswerPlainly(message, answer);
         Continue();
     }
 
-    // A Tell has no id, so the asks of its handler would count again.
-    private bool MayRunAgain(EntityAnswer answer) =>
-        answer.Kind is AnswerKind.Retry && Sender is not AskSender && entity.Origin is { WasInterrupted: true, HasAsked: false };
+    private void MoveLater(object tell)
+    {
+        Tells.NoteCutOff(Requests.Origin!.Request);
+        RunAgainLater(tell);
+    }
 
     private void RunAgainLater(object request)
     {
@@ -112,9 +118,10 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
 
     private void Continue()
     {
-        if (queue.StopDuration > WaitingTells.Grace && (_tells ??= new WaitingTells(entity)).TryTake(Stash, HoldsRequests))
+        var mustMove = queue.StopDuration > WaitingTells.Grace || _tells is { WasCutOff: true };
+        if (mustMove && Tells.TryTake(Stash, HoldsRequests))
         {
-            Follow(_tells, WithoutAnswerAsync(_tells.StoreAsync()));
+            Follow(Tells, WithoutAnswerAsync(Tells.StoreAsync()));
             return;
         }
 

@@ -16,10 +16,14 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
     /// <summary>The caller of a slower handler may have repeated. Without a receipt, it would wait for a second run.</summary>
     private static readonly TimeSpan SlowHandler = TimeSpan.FromMilliseconds(900);
 
+    /// <summary>That of the latest request; null if its handler has not run.</summary>
+    public CallOrigin? Origin { get; private set; }
+
     /// <summary>Never throws. Null when the request must run again, after a missed commit or after earlier <c>Tell</c>s.</summary>
     /// <param name="message">An <see cref="EntityRequest"/>, or the plain message of a <c>Tell</c>.</param>
     public async ValueTask<EntityAnswer?> RunAsync(object message, IActorRef sender)
     {
+        Origin = null;
         var call = message as EntityRequest;
         var traceParent = (sender as ITracedSender)?.TraceParent;
         TurnMeter? meter = null;
@@ -140,6 +144,7 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
         {
             Context = call?.Context ?? CallerContext.Empty,
         };
+        Origin = origin;
         var decision = await entity.DecideAsync(request, origin, DateTimeOffset.UtcNow, meter.Span, hasCaller: true).ConfigureAwait(false);
         decision.Answer.HasAsked = origin.HasAsked;
         var isSlow = Stopwatch.GetElapsedTime(start) > SlowHandler;

@@ -107,7 +107,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
             if (turn.MayCount)
                 origin.NoteAsk();
             entity.RequireSharedUnchanged();
-            if (origin.HasLostRegion || origin.WasInterrupted)
+            if (origin.WasCutOff)
                 throw new OperationFailedException(Outcome.Unavailable, $"the node of {Name} stops, so its handler runs on another one");
             if (origin.HaveAsksSwapped)
             {

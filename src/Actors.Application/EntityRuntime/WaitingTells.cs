@@ -21,8 +21,20 @@ internal sealed class WaitingTells(StoredEntity entity)
 
     private List<Parcel> _taken = [];
     private int _turnsToWait;
+    private RequestId? _firstId;
 
     public bool HaveMoved { get; private set; }
+
+    /// <summary>True when the shutdown has ended the handler of a <c>Tell</c>. No further one can run here.</summary>
+    public bool WasCutOff { get; private set; }
+
+    /// <summary>For the first <c>Tell</c> of the stash. It keeps its id, so that the asks of its handler count once.</summary>
+    public void NoteCutOff(RequestId id)
+    {
+        WasCutOff = true;
+        _firstId = id;
+        _turnsToWait = 0;
+    }
 
     /// <summary>Empties the stash if it has <c>Tell</c>s that can all move. Its asks must then repeat, at the next instance.</summary>
     /// <param name="hasEarlierTells">True when the inbox may have some already, so that even asks alone cannot run.</param>
@@ -32,7 +44,8 @@ internal sealed class WaitingTells(StoredEntity entity)
             return false;
         List<Envelope> waiting = [.. stash.ClearStash()];
         List<Parcel?> tells = [.. waiting.Where(IsTell).Select(tell => ParcelOf(tell.Message))];
-        if (tells.Contains(null) || (tells.Count == 0 && !hasEarlierTells))
+        var mustRunSome = tells.Contains(null) && !WasCutOff;
+        if (mustRunSome || (tells.Count == 0 && !hasEarlierTells))
         {
             _turnsToWait = tells.Count == 0 ? waiting.Count : tells.LastIndexOf(null) + 1;
             stash.Prepend(waiting);
@@ -41,7 +54,12 @@ internal sealed class WaitingTells(StoredEntity entity)
 
         foreach (var ask in waiting.Where(IsAsk))
             Refuse(ask);
-        _taken = tells!;
+        if (tells is [{ } first, ..])
+            tells[0] = first with { FirstId = _firstId };
+        _firstId = null;
+        _taken = [.. tells.OfType<Parcel>()];
+        if (_taken.Count < tells.Count)
+            WarnOfLoss(tells.Count - _taken.Count, $"an inbox takes only a named message of up to {MaxCommitBytes} bytes");
         HaveMoved = true;
         return true;
     }
@@ -56,13 +74,16 @@ internal sealed class WaitingTells(StoredEntity entity)
         }
         catch (Exception e)
         {
-            entity.Host.Log.Warning("{0} stops, and {1} of its Tells may be lost: {2}", entity.Name, _taken.Count, e.Message);
+            WarnOfLoss(_taken.Count, e.Message);
         }
     }
 
     private static bool IsAsk(Envelope envelope) => envelope.Message is EntityRequest || envelope.Sender is AskSender;
 
     private static bool IsTell(Envelope envelope) => !IsAsk(envelope) && envelope.Message is not InboxStep;
+
+    private void WarnOfLoss(int count, string reason) =>
+        entity.Host.Log.Warning("{0} stops, and {1} of its Tells may be lost: {2}", entity.Name, count, reason);
 
     private void Refuse(Envelope ask)
     {

@@ -38,6 +38,8 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
     /// <summary>How long the entity has been stopping; usually zero.</summary>
     public TimeSpan StopDuration => _stop is null ? TimeSpan.Zero : Now - _stop.Start;
 
+    public bool IsShuttingDown => type.IsShuttingDown;
+
     public IMessageQueue Inner => inner;
 
     public bool HasMessages => inner.HasMessages || Failures.IsDue;

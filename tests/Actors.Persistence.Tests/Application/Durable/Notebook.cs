@@ -117,6 +117,7 @@ internal class Notebook(Knobs knobs, IServiceProvider services) : Entity<Notes, 
             case ["away"] when knobs.IsAway: throw new OperationFailedException(Outcome.Unavailable, "away");
             case ["send", var id, var steps]: Send<Notebook>(id, Inner(steps)); break;
             case ["archive", var id, var steps]: Send<Archive>(id, Inner(steps)); break;
+            case ["look-up"]: await services.GetRequiredService<Entities<Archive>>()["shelf"].Ask(new Script("")); break;
             case ["ask", var id, var steps]: await services.GetRequiredService<Entities<Notebook>>()[id].Ask(Inner(steps)); break;
             case ["soon", var name, var steps]: Schedule(name, TimeSpan.Zero, Inner(steps)); break;
             case ["in", var time, var steps]: Schedule("timer", TimeSpan.FromMilliseconds(Number(time)), Inner(steps)); break;

@@ -49,6 +49,32 @@ public sealed class StoppedTellTests : NotebookTest
     }
 
     [Fact]
+    public async Task Tells_whose_handlers_ask_a_class_that_has_stopped_first_count_once()
+    {
+        await StartSlowlyAsync(AddArchives);
+        Numbers.ForEach(number => Book().Tell(new Script($"dawdle; look-up; record {number}")));
+
+        await RestartAsync(AddArchives);
+
+        await Eventually.TrueAsync("the Tells are handled", async () => await BacklogAsync(Replication.BacklogList.Messages) is []);
+        Assert.Equal(Numbers, await RunAsync());
+    }
+
+    [Fact]
+    public async Task The_ask_of_a_Tell_counts_once_although_the_shutdown_interrupts_its_handler()
+    {
+        await StartAsync();
+        Book().Tell(new Script("ask bob record asked; doze; record a"));
+        await Eventually.TrueAsync("the handler waits", () => !Knobs.Seen.IsEmpty);
+
+        await RestartAsync();
+        Knobs.Go.SetResult();
+
+        Assert.Equal(["a"], await RunAsync());
+        Assert.Equal(["asked"], await RunAsync(id: "bob"));
+    }
+
+    [Fact]
     public async Task A_Tell_after_the_stop_throws()
     {
         await StartAsync();
@@ -58,16 +84,18 @@ public sealed class StoppedTellTests : NotebookTest
         Assert.True(Assert.Throws<EntityFailedException>(() => book.Tell(new Script("record late"))).NotApplied);
     }
 
-    private async Task StartSlowlyAsync()
+    private static void AddArchives(ActorsBuilder app) => app.AddEntity<Archive>("archives", shards: 1);
+
+    private async Task StartSlowlyAsync(Action<ActorsBuilder>? more = null)
     {
         Knobs = new Knobs { IsSlow = true };
-        await StartAsync();
+        await StartAsync(more);
         await RunAsync();
     }
 
-    private Task RestartAsync()
+    private Task RestartAsync(Action<ActorsBuilder>? more = null)
     {
         Knobs = new Knobs();
-        return StartAsync();
+        return StartAsync(more);
     }
 }

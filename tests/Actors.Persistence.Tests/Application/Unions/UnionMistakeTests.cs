@@ -62,15 +62,19 @@ public sealed class UnionMistakeTests : NotebookTest
         Assert.Contains("Cart: 'is Either' never matches", await RefusalAsync(source));
     }
 
-    [Fact]
-    public async Task A_projection_that_looks_for_a_union_in_an_object_fails_the_start()
+    [Theory]
+    [InlineData("change.Event is Either known && known is Added")]
+    [InlineData("Helper.IsKnown(change.Event)")]
+    [InlineData("System.Linq.Enumerable.Any(System.Linq.Enumerable.OfType<Either>(new[] { change.Event }))")]
+    public async Task A_projection_that_looks_for_a_union_in_an_object_fails_the_start(string condition)
     {
-        var source = Shop.Replace("shards: 1)", """shards: 1).AddProjection<Mailer>("mails")""") + """
+        var source = Shop.Replace("shards: 1)", """shards: 1).AddProjection<Mailer>("mails")""") + $$"""
+            public static class Helper { public static bool IsKnown(object change) => change is Either; }
             public class Mailer : AtLeastOnceProjection<Cart>
             {
                 protected override async Task HandleAsync(ProjectedEvent change, System.Threading.CancellationToken stop)
                 {
-                    if (change.Event is Either known && known is Added)
+                    if ({{condition}})
                         await Task.Yield();
                 }
             }

@@ -7,7 +7,7 @@ namespace Actors.Edge.Simulation;
 
 /// <summary>Runs a delivery network under all faults at once, while viewers read and an operator invalidates, changes settings and withdraws keys.</summary>
 /// <remarks>In a quarter of the runs, the network has seeds, and nodes join and leave.</remarks>
-public sealed class NetworkSwarm
+internal sealed class NetworkSwarm
 {
     private const string Remote = "e1";
 

@@ -143,6 +143,23 @@ public sealed class HiddenBehaviorTests
     }
 
     [Fact]
+    public async Task A_guard_acts_with_and_without_a_slash_at_the_end_and_an_open_path_stays_open()
+    {
+        await using var edge = await TestEdge.StartAsync($$"""
+            preset = static
+            behaviors = [
+              { path = "/secret", {{Office}} }, { path = "/folder/", {{Office}} }
+              { path = "/staff/open" }, { path = "/staff/*", {{Office}} }
+              { path = "/api/*" }, { path = "/api/keys", {{Office}} }
+            ]
+            """);
+        foreach (var target in (string[])["/secret/", "/Secret/?a", "/folder", "/staff", "/staff/open/", "/api/keys/"])
+            Assert.Equal((target, "403"), (target, (await edge.GetAsync(target))[..3]));
+        foreach (var target in (string[])["/secrets", "/staffs", "/staff/open", "/api/key"])
+            Assert.Equal($"200 {target}", await edge.GetAsync(target));
+    }
+
+    [Fact]
     public void A_private_path_stays_private_behind_a_pattern_for_its_extension()
     {
         using var network = new TestNetwork("""

@@ -1,6 +1,7 @@
 using System.Security.Claims;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
 
 namespace Actors.HttpCache.Tests;
@@ -105,6 +106,26 @@ public sealed class PersonalAnswerTests
             context.User = new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Name, context.Request.Headers.Cookie!)], "Cookie"));
             return next(context);
         }
+    }
+
+    [Theory]
+    [InlineData(false, "2")]
+    [InlineData(true, "1")]
+    public async Task A_fallback_policy_keeps_a_public_answer_from_the_cache_unless_the_endpoint_is_open(bool isOpen, string expected)
+    {
+        var runs = 0;
+        await using var site = await Site.StartCachedApplicationAsync(
+            app =>
+            {
+                var endpoint = app.MapGet("/", context => Site.Text($"{++runs}", "public, max-age=60")(context));
+                if (isOpen)
+                    endpoint.AllowAnonymous();
+            },
+            services: all => all.AddAuthorizationBuilder().AddFallbackPolicy("office", policy => policy.RequireAssertion(_ => true)));
+        await site.GetAsync("/");
+        await site.AdvanceAsync(1);
+
+        Assert.Equal(expected, (await site.GetAsync("/")).Text);
     }
 
     [Fact, Gate]

@@ -109,15 +109,20 @@ internal sealed class Site : IAsyncDisposable
     public static async Task<Site> StartCachedApplicationAsync(
         Action<WebApplication> endpoints,
         Action<HttpCacheOptions>? configure = null,
-        Func<HttpContext, RequestDelegate, Task>? before = null)
+        Func<HttpContext, RequestDelegate, Task>? before = null,
+        Action<IServiceCollection>? services = null)
     {
         var site = new Site();
         site.Client = Create(await site.ServeAsync(
-            builder => builder.Services.AddHttpCache(options =>
+            builder =>
             {
-                options.TimeProvider = site.Clock;
-                configure?.Invoke(options);
-            }),
+                services?.Invoke(builder.Services);
+                builder.Services.AddHttpCache(options =>
+                {
+                    options.TimeProvider = site.Clock;
+                    configure?.Invoke(options);
+                });
+            },
             app =>
             {
                 if (before is not null)

@@ -127,15 +127,16 @@ internal sealed partial class Site
     }
 
     /// <summary>Reads a path as a tolerant origin does, and finds its other routes to that origin. Their guards count too.</summary>
-    /// <remarks>Such an origin ignores case, parameters and empty segments. It decodes before or after it drops parameters.</remarks>
+    /// <remarks>Such an origin ignores case, parameters and empty segments. It decodes before or after it drops parameters.
+    /// It may also ignore a slash at the end.</remarks>
     /// <param name="from">The route of the path as it is written.</param>
     public Route[] OtherReadingsOf(Route from, ReadOnlySpan<char> target)
     {
         var path = PathOf(target);
-        if (!GuardsSomePaths || (_hasOnlyPlainPatterns && IsPlain(path)))
+        if (!GuardsSomePaths || (_hasOnlyPlainPatterns && IsPlain(path) && !FitsEarlierWithOtherEnd(path)))
             return [];
         string[] readings = path.Contains(';') ? [path.ToString(), Parameters().Replace(path.ToString(), "")] : [path.ToString()];
-        return [.. readings.Select(reading => LooseRouteOf(from, reading)).Where(route => !ReferenceEquals(route, from))];
+        return [.. readings.SelectMany(reading => LooseRoutesOf(from, reading)).Where(route => !ReferenceEquals(route, from))];
     }
 
     /// <summary>What the origin may send after a rewrite: the new path, and its index object. Empty without a rewrite.</summary>
@@ -180,12 +181,45 @@ internal sealed partial class Site
         return true;
     }
 
-    private Route LooseRouteOf(Route from, string reading)
+    /// <summary>A quick test for a plain path. True if a route fits it with or without a last slash, before one fits it as it is.</summary>
+    private bool FitsEarlierWithOtherEnd(ReadOnlySpan<char> path)
+    {
+        var other = path.EndsWith('/') ? path[..^1] : string.Concat(path, "/");
+        foreach (var route in Routes)
+        {
+            if (route.Fits(path))
+                return _hidden.Length > 0 && FitsHidden(other);
+            if (route.Fits(other))
+                return true;
+        }
+
+        return false;
+    }
+
+    private bool FitsHidden(ReadOnlySpan<char> path)
+    {
+        foreach (var hidden in _hidden)
+        {
+            if (Routes[hidden.Position].Fits(path))
+                return true;
+        }
+
+        return false;
+    }
+
+    private Route[] LooseRoutesOf(Route from, string reading)
     {
         var decoded = Uri.UnescapeDataString(Uri.UnescapeDataString(reading)).Replace('\\', '/');
         var plain = EmptySegments().Replace(Parameters().Replace(decoded, ""), "/");
-        return FirstAtServerOf(
-            from, route => FileSystemName.MatchesSimpleExpression(Uri.UnescapeDataString(route.Behavior.Cache.Path), plain));
+        var withOtherEnd = plain.EndsWith('/') ? plain[..^1] : plain + '/';
+        var asItEnds = FirstAtServerOf(from, route => Fits(route, plain));
+
+        // A pattern stands for both ends. So a wider pattern behind the path's own one does not close that path.
+        var withEitherEnd = FirstAtServerOf(from, route => Fits(route, plain) || Fits(route, withOtherEnd));
+        return [asItEnds, withEitherEnd];
+
+        static bool Fits(Route route, string path) =>
+            FileSystemName.MatchesSimpleExpression(Uri.UnescapeDataString(route.Behavior.Cache.Path), path);
     }
 
     /// <summary>At another server, the same path is another object. So a route to that server neither guards nor opens it.</summary>

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace Actors.HttpCache.Fetching;
@@ -39,13 +40,12 @@ internal sealed class EndpointFetcher(CacheKey key, RequestDelegate endpoints, I
                 contexts.Dispose(context);
                 return Task.CompletedTask;
             });
-            context.Response.OnStarting(() =>
+            context.Response.OnStarting(async () =>
             {
                 response.IsOwnError = features.Get<IForwarderErrorFeature>() is not null;
                 var metadata = context.GetEndpoint()?.Metadata ?? EndpointMetadataCollection.Empty;
-                response.IsForKnownUser = IsSignedIn(context) || NeedsAuthorization(metadata);
+                response.IsForKnownUser = IsSignedIn(context) || await NeedsAuthorizationAsync(context, metadata);
                 response.AllowsSharing = metadata.GetMetadata<AllowSharedCacheAttribute>() is not null;
-                return Task.CompletedTask;
             });
             context.SetEndpoint(endpoint);
             (context.Request.RouteValues, context.User) = (routeValues, user);
@@ -58,9 +58,15 @@ internal sealed class EndpointFetcher(CacheKey key, RequestDelegate endpoints, I
 
     private static bool IsSignedIn(HttpContext context) => context.User.Identities.Any(identity => identity.IsAuthenticated);
 
-    private static bool NeedsAuthorization(EndpointMetadataCollection metadata) =>
-        metadata.Any(each => each is IAuthorizeData or AuthorizationPolicy or IAuthorizationRequirementData)
-        && metadata.GetMetadata<IAllowAnonymous>() is null;
+    private static async ValueTask<bool> NeedsAuthorizationAsync(HttpContext context, EndpointMetadataCollection metadata)
+    {
+        if (metadata.GetMetadata<IAllowAnonymous>() is not null)
+            return false;
+        if (metadata.Any(each => each is IAuthorizeData or AuthorizationPolicy or IAuthorizationRequirementData))
+            return true;
+        var policies = context.RequestServices.GetService<IAuthorizationPolicyProvider>();
+        return policies is not null && await policies.GetFallbackPolicyAsync() is not null;
+    }
 
     private static FeatureCollection Copy(HttpContext client, HeaderDictionary headers)
     {

@@ -1,5 +1,4 @@
 using Actors.Hosting.Journals;
-using Actors.Replication;
 using Actors.Wire;
 
 namespace Actors.Persistence;

@@ -35,7 +35,7 @@ namespace Actors.Replication;
 /// </item>
 /// <item>7: a shard refuses a new key without a region. A region can be closed.</item>
 /// <item>
-/// 8: equal keys of a typed collection find one item. New keys with a time are refused, and so is a range in JSON's order.
+/// 8: equal keys of a typed collection find one item. New keys with a time or URI are refused, and so is a range in JSON's order.
 /// Only handlers claim effects, also those that an actor has claimed before.
 /// </item>
 /// </list>

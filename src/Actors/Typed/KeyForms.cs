@@ -12,8 +12,8 @@ internal enum AmbiguousParts
     /// <summary>A number may end with zeros, and zero may have a sign.</summary>
     Numbers = 1,
 
-    /// <summary>Equal times may differ in their offset or their kind.</summary>
-    Times = 2,
+    /// <summary>Equal times may differ in their offset or their kind, and equal URIs in their spelling.</summary>
+    TimesOrUris = 2,
 }
 
 /// <summary>Finds the form in which a collection has stored a key.</summary>
@@ -44,8 +44,8 @@ internal static class KeyForms
     private static AmbiguousParts PartOf(Type declared)
     {
         var type = Nullable.GetUnderlyingType(declared) ?? declared;
-        if (type == typeof(DateTime) || type == typeof(DateTimeOffset))
-            return AmbiguousParts.Times;
+        if (type == typeof(DateTime) || type == typeof(DateTimeOffset) || type == typeof(Uri))
+            return AmbiguousParts.TimesOrUris;
         var hasFraction = type == typeof(decimal) || type == typeof(double) || type == typeof(float) || type == typeof(Half);
         return hasFraction ? AmbiguousParts.Numbers : AmbiguousParts.None;
     }

@@ -40,13 +40,13 @@ internal sealed class TypedCells : Cells
         if (ambiguous is AmbiguousParts.None || Get(bytes) is not null)
             return bytes;
         var stored = KeyForms.FindByNumbers(this, bytes);
-        if (stored is null && ambiguous.HasFlag(AmbiguousParts.Times))
+        if (stored is null && ambiguous.HasFlag(AmbiguousParts.TimesOrUris))
             stored = FindByEquals(key);
         return stored ?? bytes;
     }
 
     /// <summary>Keys that lose their data would share one item. A key that cannot be read still serves look-ups.</summary>
-    /// <exception cref="CommandRejectedException">The key loses data, or is new and has a time.</exception>
+    /// <exception cref="CommandRejectedException">The key loses data, or is new and has a time or a URI.</exception>
     public byte[] EncodeStoredKey<TKey>(TKey key)
     {
         using var access = Enter();
@@ -54,11 +54,11 @@ internal sealed class TypedCells : Cells
         if (access.IsLate || typeof(TKey) == typeof(OrderedKey))
             return bytes;
         var ambiguous = AmbiguousIn<TKey>();
-        if (ambiguous.HasFlag(AmbiguousParts.Times) && Get(bytes) is null)
+        if (ambiguous.HasFlag(AmbiguousParts.TimesOrUris) && Get(bytes) is null)
         {
             throw new CommandRejectedException(
-                $"collection '{_name}' takes no new key of the type {typeof(TKey).Name}, because equal times can differ in JSON: "
-                + "use a collection with keys such as OrderedKey.Of(time)");
+                $"collection '{_name}' takes no new key of the type {typeof(TKey).Name}, because equal times or URIs can differ in JSON: "
+                + "use a collection with keys such as OrderedKey.Of(time) or uri.AbsoluteUri");
         }
 
         var ownBytes = ambiguous is AmbiguousParts.None ? bytes : EncodeKeyUnchecked(key);
@@ -103,7 +103,7 @@ internal sealed class TypedCells : Cells
     private AmbiguousParts AmbiguousIn<TKey>() =>
         ComparesKeys && Running.ClientCodec is LosslessJson json ? json.AmbiguousIn(typeof(TKey)) : AmbiguousParts.None;
 
-    // A time has too many forms to try them. Only a collection from an earlier level has such keys, and it cannot grow.
+    // A time or URI has too many forms to try them. Only a collection from an earlier level has such keys, and it cannot grow.
     private byte[]? FindByEquals<TKey>(TKey key) =>
         All().Select(item => item.Key).FirstOrDefault(stored => EqualityComparer<TKey>.Default.Equals(DecodeKey<TKey>(stored), key));
 }

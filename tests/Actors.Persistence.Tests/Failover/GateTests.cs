@@ -1,5 +1,4 @@
 using Actors.Persistence.Failover;
-using Actors.TestKit;
 using Actors.Timing;
 using Akka.Actor;
 using Akka.Cluster.Hosting;

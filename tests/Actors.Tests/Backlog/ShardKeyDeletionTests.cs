@@ -1,7 +1,6 @@
 using System.Text;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Replication.Operations;
 using Actors.Storage;
 using Actors.Tests.ClusteringTests;
 using Actors.Typed;

@@ -1,7 +1,6 @@
 using System.Buffers;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Replication.Client;
 using Actors.TestKit;
 
 namespace Actors.Tests.ClusteringTests;

@@ -66,6 +66,18 @@ public sealed class EqualKeyTests
     }
 
     [Fact]
+    public async Task A_stored_URI_is_found_in_any_spelling_and_a_new_one_is_refused()
+    {
+        var (group, keys) = Start<Uri>(GroupLevel.EqualKeys - 1);
+        await keys.SubmitAsync(new(new Uri("http://Shop.test:80")));
+        group.RaiseLevel(1);
+
+        Assert.True(await keys.QueryAsync(new Has<Uri>(new Uri("http://shop.test/"))));
+        var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => keys.SubmitAsync(new(new Uri("http://shop.test/a"))));
+        Assert.Contains("AbsoluteUri", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task From_is_refused_for_keys_of_text_and_After_reads_each_of_them_once()
     {
         var (_, keys) = Start<string>(GroupLevel.EqualKeys);

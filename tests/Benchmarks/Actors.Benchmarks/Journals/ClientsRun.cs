@@ -3,7 +3,6 @@ using System.Text.Json;
 using Actors.Benchmarks.Systems;
 using Actors.Hosting;
 using Actors.Membership;
-using Actors.Persistence;
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.Remote.Hosting;

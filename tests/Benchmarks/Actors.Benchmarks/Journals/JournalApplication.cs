@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Actors.Hosting;
 using Actors.Membership;
-using Actors.Persistence;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;

@@ -1,6 +1,5 @@
-using System.Text;
 using Actors.Node.Commands;
+using Actors.Node.Platform;
 
-if (OperatingSystem.IsWindows())
-    Console.OutputEncoding = new UTF8Encoding();
+ConsoleText.UseUtf8();
 return await Cli.RunAsync(Terminal.OfProcess(), args);

@@ -14,6 +14,6 @@ public sealed class PublicApiTests
     {
         var api = Assembly.Load(package).GeneratePublicApi(new ApiGeneratorOptions { IncludeAssemblyAttributes = false });
         var lines = api.ReplaceLineEndings("\n").TrimEnd().Split('\n');
-        Approved.Require(package, lines, "Programs that were written against a release must still compile and run.");
+        Approved.Require(package, lines, "Programs that follow the manual of a release must still compile and run.");
     }
 }

@@ -22,6 +22,6 @@ public sealed class PublicApiTests
         // The excluded attribute names a class that the compiler numbers. A new method changes the numbers of all later ones.
         var options = new ApiGeneratorOptions { IncludeAssemblyAttributes = false, ExcludeAttributes = [typeof(AsyncIteratorStateMachineAttribute).FullName!] };
         var api = Assembly.Load(package).GeneratePublicApi(options).ReplaceLineEndings("\n").TrimEnd().Split('\n');
-        Approved.Require(package, api, "Programs that were written against a release must still compile and run.");
+        Approved.Require(package, api, "Programs that follow the manual of a release must still compile and run.");
     }
 }

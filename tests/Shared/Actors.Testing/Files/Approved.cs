@@ -22,7 +22,7 @@ internal static class Approved
         var approve = $"mv {receivedFile} {approvedFile}";
         var gone = Without(approvedLines, receivedLines);
         Assert.Fail(gone.Count > 0
-            ? $"{name}: gone or changed are\n  {string.Join("\n  ", gone)}\n{promise} Only a line that no release has had may go: {approve}"
+            ? $"{name}: gone or changed are\n  {string.Join("\n  ", gone)}\n{promise} If that holds: {approve}"
             : $"{name}: new are\n  {string.Join("\n  ", Without(receivedLines, approvedLines))}\nThe next release promises to keep them. If they are meant so: {approve}");
     }
 

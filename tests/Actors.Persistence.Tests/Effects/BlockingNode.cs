@@ -1,4 +1,5 @@
 using Actors.Typed;
+using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Persistence.Tests;
@@ -15,6 +16,7 @@ internal static class BlockingNode
     {
         using var blocked = new CountdownEvent(Calls);
         await using var fixture = await MemoryApp.StartAsync(
+            akka: akka => akka.AddHocon("akka.loglevel = WARNING", HoconAddMode.Prepend),
             declare: app => app.AddKeyspace<Mailbox>("mails").AddEffectHandler<Mailer>("mails"),
             services: services => services.AddSingleton(new Mailer(blocked)));
         var mails = fixture.Services.GetRequiredService<TypedKeyspace<string, long>>();

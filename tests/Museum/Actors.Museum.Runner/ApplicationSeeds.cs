@@ -22,7 +22,7 @@ internal static class ApplicationSeeds
             var result = await ChildProcess.RunAsync(swarm with { Seed = seed });
             if (result.IsCutShort)
                 return new Finding(null, seed, $"seed {seed} does not end");
-            if (result.Failure is { } failure)
+            if (result.Failure is { } failure && !failure.Contains(ApplicationSwarm.OtherScenario, StringComparison.Ordinal))
                 return new Finding(PropertyException.PropertyIn(failure) ?? "The Run Finishes", seed);
         }
 

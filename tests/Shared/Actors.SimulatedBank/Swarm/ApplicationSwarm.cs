@@ -24,6 +24,7 @@ public enum Scenario
 public sealed class ApplicationSwarm
 {
     public const string Shape = "--Shape=swarm";
+    public const string OtherScenario = "this seed has another scenario";
 
     private const string Serves = "Every Node Serves Soon";
 
@@ -81,12 +82,12 @@ public sealed class ApplicationSwarm
 
     public static Task RunAsync(SimulatedCluster cluster) => RunAsync(cluster, only: null);
 
-    /// <param name="only">A seed with another scenario ends at once.</param>
+    /// <param name="only">A seed with another scenario fails at once with <see cref="OtherScenario"/>.</param>
     public static async Task RunAsync(SimulatedCluster cluster, Scenario? only)
     {
         var swarm = new ApplicationSwarm(cluster);
         if (only is not null && swarm._scenario != only)
-            return;
+            throw new OperationCanceledException(OtherScenario);
         await swarm.LoadAsync();
         await swarm.RecoverAsync();
         await swarm.CompareAsync();
@@ -150,8 +151,11 @@ public sealed class ApplicationSwarm
     }
 
     // The first node leads the journal at the start. It fails between the delivery of a message and its confirmation.
+    // A shop on that node is then between the ask of a handler and its commit.
     private async Task InterruptMessagesAsync()
     {
+        for (var purchases = 0; purchases < 12; purchases++)
+            _ = TryAsync(_frontEnd, () => _shoppers.UseAsync(_frontEnd, ++_numbers));
         await Task.Delay(_random.Next(1_500));
         for (var calls = _random.Next(40, 80); calls > 0; calls--)
         {

@@ -63,7 +63,7 @@ public sealed class WorkerApiTests
 
         // Akka logs by an actor.
         await new Poller(TimeSpan.FromSeconds(30), intervalMs: 10).UntilAsync(
-            () => node.Lines.Any(line => line.Contains("WithReplicationApi", StringComparison.Ordinal)));
+            () => node.Lines.Any(line => line.Contains("opens no port while Dashboard is off", StringComparison.Ordinal)));
         using var client = new TcpClient();
         await Assert.ThrowsAsync<SocketException>(() => client.ConnectAsync(IPAddress.Loopback, port));
     }

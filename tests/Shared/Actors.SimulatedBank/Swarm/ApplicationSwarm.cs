@@ -151,11 +151,9 @@ public sealed class ApplicationSwarm
     }
 
     // The first node leads the journal at the start. It fails between the delivery of a message and its confirmation.
-    // A shop on that node is then between the ask of a handler and its commit.
+    // Then the node of a shop fails between the ask of a handler and its commit.
     private async Task InterruptMessagesAsync()
     {
-        for (var purchases = 0; purchases < 12; purchases++)
-            _ = TryAsync(_frontEnd, () => _shoppers.UseAsync(_frontEnd, ++_numbers));
         await Task.Delay(_random.Next(1_500));
         for (var calls = _random.Next(40, 80); calls > 0; calls--)
         {
@@ -164,6 +162,10 @@ public sealed class ApplicationSwarm
         }
 
         await _cluster.InjectAsync(FaultKind.Crash, TimeSpan.FromMilliseconds(_random.Next(3_000)), _cluster.Nodes[0]);
+        var debited = new TaskCompletionSource<SimulatedNode>();
+        _witness.OnDebit = node => debited.TrySetResult(node);
+        var shop = await debited.Task.WaitAsync(TimeSpan.FromMinutes(2));
+        await _cluster.InjectAsync(FaultKind.Crash, TimeSpan.FromMilliseconds(_random.Next(3_000)), shop);
     }
 
     // At first, only the member that has welcomed a newcomer knows of it.

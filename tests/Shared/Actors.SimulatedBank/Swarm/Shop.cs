@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Replication;
+using Actors.Simulator;
 
 namespace Actors.SimulatedBank;
 
@@ -26,7 +27,7 @@ public sealed class Takings
 }
 
 /// <summary>Asks the till in a request, in a timer and in a message, with another payload in each run of a handler.</summary>
-public sealed class Shop(Entities<Till> tills)
+public sealed class Shop(Entities<Till> tills, Witness witness, SimulatedNode node)
     : Entity<Sales>, IHandlesAsync<Buy, Entries>, IHandles<GetEntries, Entries>, IHandlesAsync<FollowUp>
 {
     protected override Sales Initial { get; } = new();
@@ -65,7 +66,8 @@ public sealed class Shop(Entities<Till> tills)
     private async Task DebitAsync(int number)
     {
         await tills[Id].Ask(new Debit(number, WallTime, Guid.NewGuid()));
-        await Task.Delay(number * 13 % 400);
+        witness.OnDebit?.Invoke(node);
+        await Task.Delay(number * 13 % 100);
     }
 }
 

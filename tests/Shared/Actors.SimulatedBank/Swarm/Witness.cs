@@ -40,6 +40,9 @@ public sealed class Witness(Action<string> log)
     /// <summary>Called when a process joins an Akka cluster, with the member that has welcomed it; null for a founder.</summary>
     public Action<SimulatedNode?>? OnJoin { get; set; }
 
+    /// <summary>Called with the node of a <see cref="Shop"/> whose handler has its answer from the till.</summary>
+    public Action<SimulatedNode>? OnDebit { get; set; }
+
     public void Require(bool holds, string property, string detail)
     {
         if (holds || Violation is not null)

@@ -1,3 +1,4 @@
+using Actors.Membership;
 using Actors.TestKit;
 
 namespace Actors.Tests.TypedTests;
@@ -18,16 +19,26 @@ public sealed class BankSwarmTests
     [Fact, Gate]
     public void No_fault_wipes_the_only_copy_of_what_a_chain_has_committed()
     {
-        // At this time of the plan, n1 is alone in the view, and has committed entries that it has sent to no learner yet.
+        // From 5.4 s to 6.5 s, n1 is alone in the view, and has committed entries that it has sent to no learner yet.
         const long Seed = 550093;
-        var alone = TimeSpan.FromSeconds(5.24);
-        var plan = BankSwarm.Run(Seed, new SwarmOptions(), plan: null, new SimulationOptions()).Plan;
-        plan = plan with { Events = [.. plan.Events.Select(each => each.Kind is FaultKind.Wipe ? each with { At = alone } : each)] };
+        var plan = new FaultPlan
+        {
+            Events =
+            [
+                Fault(FaultKind.Pause, "n2", at: 500, length: 2_700),
+                Fault(FaultKind.Pause, "n3", at: 2_620, length: 4_000),
+                Fault(FaultKind.SlowDisk, "n2", at: 3_200, length: 4_000) with { Amount = 0.03 },
+                Fault(FaultKind.Wipe, "n1", at: 6_000, length: 1_500),
+            ],
+        };
 
         var run = BankSwarm.Run(Seed, new SwarmOptions(), plan, new SimulationOptions());
 
         Assert.Null(run.Failure);
-        Assert.Contains(plan.Events, each => each.Kind is FaultKind.Wipe);
+        Assert.Contains(FaultKind.SlowDisk, run.Faults.Keys);
         Assert.DoesNotContain(FaultKind.Wipe, run.Faults.Keys);
+
+        static FaultEvent Fault(FaultKind kind, string node, int at, int length) =>
+            new(TimeSpan.FromMilliseconds(at), kind, [new NodeId(node)], TimeSpan.FromMilliseconds(length));
     }
 }

@@ -1,6 +1,6 @@
 using Actors.Museum;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 [Trait("Part", "checks")]
 public sealed class MuseumRunnerTests

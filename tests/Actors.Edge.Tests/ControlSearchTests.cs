@@ -1,6 +1,7 @@
 using Actors.Edge.Control;
 using Actors.Edge.Simulation;
 using Actors.Membership;
+using Actors.Swarms;
 using Actors.TestKit;
 
 namespace Actors.Edge.Tests;

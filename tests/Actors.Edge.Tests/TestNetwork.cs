@@ -5,6 +5,7 @@ using Actors.Edge.Peers;
 using Actors.Edge.Settings;
 using Actors.Edge.Simulation;
 using Actors.Hosting;
+using Actors.Swarms;
 using Actors.TestKit;
 using Microsoft.AspNetCore.Http;
 

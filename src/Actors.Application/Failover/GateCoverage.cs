@@ -18,11 +18,11 @@ internal sealed class GateCoverage
         get
         {
             if (!_seesActors)
-                return $"actors with their own mailbox {Danger}, because {VersionNames.OfAkka} hides them: update Actors.Persistence";
+                return $"actors with their own mailbox {Danger}, because {VersionNames.OfAkka} hides them: update Actors.Application";
             var names = Volatile.Read(ref _unprotected);
             return names.IsEmpty
                 ? null
-                : $"{string.Join(" and ", names)} {Danger}: deploy no actor remotely there, or update Actors.Persistence for this Akka";
+                : $"{string.Join(" and ", names)} {Danger}: deploy no actor remotely there, or update Actors.Application for this Akka";
         }
     }
 

@@ -25,7 +25,7 @@ internal sealed class JournalFeature(Func<GroupSettings, GroupSettings>? group, 
     private const string Store = "remember-entities-store";
 
     public static readonly Config Defaults =
-        ConfigurationFactory.FromResource("Actors.Persistence.reference.conf", typeof(JournalFeature).Assembly);
+        ConfigurationFactory.FromResource("Actors.Application.reference.conf", typeof(JournalFeature).Assembly);
 
     private bool _remembersEntities;
     private bool _hasAkkasStore;

@@ -46,7 +46,7 @@ public sealed class ReplicatedJournalOptions(bool isDefaultPlugin = true, string
             .Set("keep-deleted-events", KeepDeletedEvents)
             .Set("recovery-event-timeout", Timeout + TimeSpan.FromSeconds(30));
         return base.Build(sb)
-            .Set($"{QueryPluginId}.class", $"\"{typeof(ReplicatedReadJournalProvider).FullName}, Actors.Persistence\"")
+            .Set($"{QueryPluginId}.class", $"\"{typeof(ReplicatedReadJournalProvider).FullName}, Actors.Application\"")
             .Set($"{QueryPluginId}.write-plugin", PluginId);
     }
 }

@@ -1,12 +1,11 @@
 using Actors.EntityRuntime;
-using Actors.Persistence;
 using Actors.Persistence.Projections;
 using Actors.Wire;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence.Query;
 
-namespace Actors.Projections;
+namespace Actors.Persistence.Projections;
 
 /// <summary>Puts a <see cref="ProjectedEvent"/> into the envelopes of one class of entities. It never reads the other events.</summary>
 internal sealed class EntityEventDecoder : IEntityDecoder

@@ -1,8 +1,7 @@
 using Actors.EntityRuntime;
-using Actors.Persistence.Projections;
 using Akka.Actor;
 
-namespace Actors.Projections;
+namespace Actors.Persistence.Projections;
 
 /// <summary>Waits until a projection has the events of one entity.</summary>
 internal static class EntityProjectionWait

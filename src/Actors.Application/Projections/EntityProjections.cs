@@ -1,7 +1,6 @@
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using Actors.Persistence.Projections;
-using Actors.Projections;
 using Actors.Replication;
 using Actors.Typed;
 using Akka.Actor;

@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Actors.EntityRuntime;
-using Actors.Persistence;
 
-namespace Actors.Projections;
+namespace Actors.Persistence.Projections;
 
 /// <summary>Tells the persistence ids of one class of entities from all others. <c>order-line-9</c> fits <c>order-{id}</c> too.</summary>
 /// <remarks>The journal knows the class that has written an id. For the id of an ordinary actor, the longest format wins.</remarks>

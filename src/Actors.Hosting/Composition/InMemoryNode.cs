@@ -11,7 +11,7 @@ internal sealed class InMemoryNode(NodeStore store) : NodeFeature
         akka.cluster { seed-nodes = [], min-nr-of-members = 1 }
         """;
 
-    /// <summary>The name of one of the <see cref="DesignTimeTools"/>; null in a test.</summary>
+    /// <summary>The name of one of the tools that only inspect a host; null in a test.</summary>
     public string? Tool { get; init; }
 
     public NodePlatform Platform => new() { OpenStore = _ => store, Transport = NoTransport.ClassName };

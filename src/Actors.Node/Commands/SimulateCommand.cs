@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Actors.Edge.Simulation;
+using Actors.Swarms;
 using Actors.TestKit;
 using Spectre.Console;
 

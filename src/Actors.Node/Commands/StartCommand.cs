@@ -34,6 +34,6 @@ internal static class StartCommand
     }
 
     private static async Task<bool> IsLiveAsync(HttpClient http, RunNode node) =>
-        await HealthRoute.AskAsync(http, node.Http + "/healthz/live") is HttpStatusCode.OK
-        && (node.Web is null || await HealthRoute.AskAsync(http, node.Web) is not null);
+        await HealthQuestion.AskAsync(http, node.Http + "/healthz/live") is HttpStatusCode.OK
+        && (node.Web is null || await HealthQuestion.AskAsync(http, node.Web) is not null);
 }

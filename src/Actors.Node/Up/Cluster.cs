@@ -111,7 +111,7 @@ internal sealed class Cluster : IAsyncDisposable
         var restores = _plan.Nodes.Where(_ => Restores).Select(node => node.Url + "/healthz/ready");
         foreach (var url in restores.Concat(_plan.Nodes.Where(node => node.Web is not null).Select(node => node.WebUrl + "/healthz")))
         {
-            if (await HealthRoute.AskAsync(_http, url) is null or HttpStatusCode.ServiceUnavailable)
+            if (await HealthQuestion.AskAsync(_http, url) is null or HttpStatusCode.ServiceUnavailable)
                 return url;
         }
 

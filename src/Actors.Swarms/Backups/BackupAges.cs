@@ -1,7 +1,7 @@
 using Actors.Backups;
 using Actors.Clustering;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks that the target has every write that was acknowledged before the times that any node reports for it.</summary>
 /// <remarks>It holds only while all wall clocks are right.</remarks>

@@ -1,7 +1,7 @@
 using Actors.Backups;
 using Actors.Clustering;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks the backups that a cluster has in its target.</summary>
 internal sealed class BackupRules(SimCluster cluster, SimBucket bucket, CauseChains chains, TimeSpan keep)

@@ -4,7 +4,7 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// A cluster backs itself up by a schedule, while clients write <see cref="CauseChains"/> and shards split, merge and move.

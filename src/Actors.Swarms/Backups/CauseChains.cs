@@ -3,7 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Writes chains of new keys across groups and shards. Each write begins after the one before was answered.</summary>
 internal sealed class CauseChains(Simulation simulation, IReadOnlyList<string> parts)

@@ -2,7 +2,7 @@ using Actors.Backups;
 using Actors.Clustering;
 using Actors.Replication.Operations;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks the increments that a cluster has in its target. Most of their cuts also get a full backup, as a witness.</summary>
 internal sealed class IncrementRules

@@ -3,7 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>What increments must survive beside the faults: deletions, deleted ranges, purges and an accepted loss.</summary>
 internal sealed class IncrementUpsets

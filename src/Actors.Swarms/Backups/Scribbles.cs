@@ -1,7 +1,7 @@
 using System.Buffers;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Changes rows in each way that the notes of a replica must see. A command has the kind of change, and a number.</summary>
 internal sealed class Scribbles : IStateMachine

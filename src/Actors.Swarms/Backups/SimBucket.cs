@@ -2,7 +2,7 @@ using System.Text;
 using Actors.Backups;
 using Actors.Replication.KeyValue;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A target for backups in memory. It answers at once, and may outlive a simulation.</summary>
 internal sealed class SimBucket : IBackupTarget

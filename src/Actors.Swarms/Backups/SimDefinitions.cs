@@ -2,7 +2,7 @@ using Actors.Clustering;
 using Actors.Replication;
 using Actors.Sharding;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Lets the nodes of a cluster create key-value groups and keyspaces, as a restore does.</summary>
 internal sealed class SimDefinitions(SimCluster cluster) : IDefinitionReader

@@ -3,7 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks that the age in a leader's status covers the true time since its oldest message was first applied anywhere.</summary>
 internal sealed class BacklogAges

@@ -1,7 +1,7 @@
 using Actors.Replication;
 using Actors.Typed;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The kind of a <see cref="Booking"/>. Clients submit the first five.</summary>
 internal enum BookingKind

@@ -5,7 +5,7 @@ using Actors.Typed;
 using Actors.Typed.Messaging;
 using Outgoing = Actors.Typed.Messaging.Channel;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks the whole bank at one moment. It reads a backup, which has the books and the rows of messages and timers.</summary>
 internal sealed class BankAudit

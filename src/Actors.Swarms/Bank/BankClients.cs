@@ -4,7 +4,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Typed;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Submits transfers, holds and orders, and remembers the answers.</summary>
 /// <param name="accounts">The number of accounts in the keyspace.</param>

@@ -4,7 +4,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// <see cref="BankClients"/> move money and pay orders while shards split, merge and move. Each backup gets a <see cref="BankAudit"/>.

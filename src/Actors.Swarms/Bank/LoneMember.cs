@@ -3,7 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Handles the loss of a disk in a chain whose view has shrunk to one member, which is beyond what a chain survives.</summary>
 /// <remarks>No learner can prove that it has all that the member had committed. So only an operator can let the chain continue.</remarks>

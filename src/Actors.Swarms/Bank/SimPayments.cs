@@ -4,7 +4,7 @@ using Actors.Replication.Backlog;
 using Actors.Typed;
 using Akka.Event;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A payment service outside the cluster. It fails, hangs and loses answers, and it outlives each restore.</summary>
 /// <remarks>It charges once for each id of an effect. So an order that gets a second id is charged twice.</remarks>

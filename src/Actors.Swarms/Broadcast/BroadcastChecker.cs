@@ -2,7 +2,7 @@ using System.Text;
 using Actors.Broadcast;
 using Actors.Membership;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks the textbook properties of a broadcast group, from the messages that were broadcast and the deliveries of each incarnation of a member.</summary>
 /// <remarks>

@@ -2,7 +2,7 @@ using System.Text;
 using Actors.Broadcast;
 using Actors.Membership;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The application on one node. It subscribes, pauses, stops, and resumes from its stored cursor, also after a crash.</summary>
 /// <remarks>

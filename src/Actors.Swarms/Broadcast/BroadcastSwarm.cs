@@ -2,7 +2,7 @@ using Actors.Broadcast;
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// Tests broadcast under all faults that its fault model allows. The seeds go through all legal specifications, and each chooses size, timings, faults and

@@ -1,7 +1,7 @@
 using Actors.Broadcast;
 using Actors.Membership;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Adds and removes nodes while a simulated group works, and checks its views.</summary>
 /// <param name="simulation">The simulation.</param>

@@ -1,6 +1,6 @@
 using Actors.Broadcast;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Tests Bracha's broadcast with as many faulty members as it survives, on a faulty network. Most of them lie, and the others crash and restart.</summary>
 internal static class ByzantineSwarm

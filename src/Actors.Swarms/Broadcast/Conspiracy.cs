@@ -2,7 +2,7 @@ using System.Text;
 using Actors.Broadcast;
 using Actors.Membership;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The liars of a simulated group. They share all that they hear, and act together.</summary>
 internal sealed class Conspiracy(Simulation simulation, IReadOnlyList<NodeId> members)

@@ -2,7 +2,7 @@ using Actors.Broadcast;
 using Actors.Membership;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A simulated member that has valid keys and follows no protocol. A <see cref="Conspiracy"/> or a test decides what it says.</summary>
 /// <remarks>It signs another link key for each member, and can show each member another run.</remarks>

@@ -3,7 +3,7 @@ using System.Text;
 using Actors.Broadcast;
 using Actors.Membership;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The state of a simulated broadcast group: the list of all messages. It shows whether each message was applied once and in order.</summary>
 internal sealed class ListState(Simulation simulation) : IBroadcastState

@@ -1,6 +1,6 @@
 using Actors.Broadcast;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Tests Plumtree and HyParView with crashes, restarts and a faulty network. After the faults, the views and a tree must be repaired too.</summary>
 internal static class PlumtreeSwarm

@@ -1,7 +1,7 @@
 using Actors.Broadcast;
 using Actors.Membership;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>One cheap run of a swarm: some broadcasts during a few seconds of faults, and then the checks of a healed group.</summary>
 internal sealed class ShortBroadcastRun : IDisposable

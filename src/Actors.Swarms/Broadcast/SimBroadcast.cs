@@ -7,7 +7,7 @@ using Actors.Replication.KeyValue;
 using Actors.Replication.Order;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A broadcast group in a simulation: the real participants on simulated nodes. Tests watch their messages and deliveries.</summary>
 internal sealed class SimBroadcast

@@ -3,7 +3,7 @@ using System.Text;
 using Actors.Broadcast;
 using Actors.Membership;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A cheap model of signatures and key exchange. It keeps no secret: it holds because a simulated liar uses only the keys of its own node.</summary>
 internal sealed class SimKeys(NodeId node, int life) : IMemberKeys

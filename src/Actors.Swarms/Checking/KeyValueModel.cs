@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>An operation on one key of a key-value store.</summary>
 /// <param name="Key">The key.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Actors.Replication.KeyValue;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Adds transactions, scans and expiry to <see cref="KeyValueModel"/>. Keys that agree up to their slash are one part.</summary>
 internal sealed class TransactionModel : ISequentialModel<TransactionModel.State, KeyValueOperation, KeyValueResult>

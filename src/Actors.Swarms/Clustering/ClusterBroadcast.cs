@@ -2,7 +2,7 @@ using Actors.Broadcast;
 using Actors.Membership;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A broadcast group with agreed views, or of all nodes of a cluster. Create it before the first node.</summary>
 /// <remarks>It must outlive its members. <see cref="BroadcastSwarm"/> checks the properties of its deliveries.</remarks>

@@ -3,7 +3,7 @@ using Actors.Clustering;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Client nodes that take part in a <see cref="ClusterLoad"/>. They are cut off, paused, killed and stopped at random.</summary>
 /// <remarks>The first one never ends, so it must follow all that happens to the nodes.</remarks>

@@ -4,7 +4,7 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Sharding;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Creates and deletes one name again and again, while all nodes increment a key of it. Create it before the first node.</summary>
 internal sealed class ClusterCreations : IDefinitionReader

@@ -3,7 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Sharding;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Looks at the replicas and disks of a <see cref="SimCluster"/>. Each check returns what is wrong, or null.</summary>
 /// <remarks>The simulation runs for a moment while the replicas answer.</remarks>

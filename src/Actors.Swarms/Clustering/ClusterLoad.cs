@@ -4,7 +4,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Gives each group and keyspace of a cluster a user on every node. Create it before the first node.</summary>
 internal sealed class ClusterLoad

@@ -3,7 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Maintains a cluster at random, and often does the wrong thing. Each method runs the simulation while it waits.</summary>
 /// <remarks>A disk is destroyed only while all groups are whole, because no replication survives the loss of most copies.</remarks>

@@ -3,7 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Releases add a group or keyspace to the program and remove it, while nodes increment a key of it.</summary>
 /// <remarks>Create it before the first node. An operator may try to delete the name at any moment.</remarks>

@@ -2,7 +2,7 @@ using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// Checks the rules of <c>src/Actors/Clustering/README.md</c> in the steps that could break them. Create it before the first node.

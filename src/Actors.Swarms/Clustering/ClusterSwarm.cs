@@ -1,6 +1,6 @@
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// A cluster begins, or gets its root in an upgrade. A <see cref="ClusterOperator"/> then maintains it, under load and all faults at once.

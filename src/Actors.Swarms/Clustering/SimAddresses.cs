@@ -4,7 +4,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>How one process of a <see cref="SimCluster"/> reaches the others. An address is the name of a simulated machine.</summary>
 internal sealed class SimAddresses : IPeers, IMemberNetwork

@@ -1,6 +1,6 @@
 using Actors.Clustering;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The shipped <see cref="ClientNode"/> beside a <see cref="SimCluster"/>. Each start of its machine is a new one.</summary>
 internal sealed class SimClientNode

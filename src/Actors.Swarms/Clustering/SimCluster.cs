@@ -3,7 +3,7 @@ using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Shipped nodes with a root in a simulation. They come and go, and change their disks, addresses and programs.</summary>
 internal sealed class SimCluster : IDisposable

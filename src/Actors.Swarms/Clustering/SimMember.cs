@@ -5,7 +5,7 @@ using Actors.Replication;
 using Actors.Sharding;
 using Actors.Storage;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A node of a <see cref="SimCluster"/>: a name, settings and a data folder, on a machine that may change.</summary>
 internal sealed class SimMember(SimCluster cluster, NodeId name, SimSettings settings, SimNode machine)

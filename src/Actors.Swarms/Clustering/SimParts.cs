@@ -3,7 +3,7 @@ using Actors.Membership;
 using Actors.Storage;
 using Akka.Event;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The parts from which a simulated node builds the shipped <see cref="ClusterNode"/>.</summary>
 internal static class SimParts

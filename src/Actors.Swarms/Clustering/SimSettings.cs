@@ -7,7 +7,7 @@ using Actors.Replication.KeyValue;
 using Actors.Replication.Order;
 using Actors.Sharding;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The settings of a node in a <see cref="SimCluster"/>, with the defaults of a settings file.</summary>
 internal sealed record SimSettings

@@ -1,6 +1,6 @@
 using Actors.Timing;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The time of a simulated node, for code that uses tasks. Its timers end with the node's run.</summary>
 internal sealed class SimTime(SimNodeContext context) : TimeProvider

@@ -2,7 +2,7 @@ using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication.Operations;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The base of the swarms that use a <see cref="SimCluster"/> as its clients and its operator.</summary>
 internal abstract class WholeNodeSwarm(SimCluster cluster)

@@ -4,7 +4,7 @@ using Actors.Membership;
 using Actors.Storage;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// Tests reliable links under all faults at once. Each seed chooses guarantee, ack level, durability, windows, faults and load. Safety is checked at every

@@ -5,7 +5,7 @@ using Actors.Storage;
 using Akka.Actor;
 using Akka.Dispatch.SysMsg;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Sends the messages of one incarnation, in bursts and one by one, and records the answers.</summary>
 internal sealed class LinkProducer(LinkRecord record, LinkPlan plan, Random random, IActorRef link) : UntypedActor, IWithTimers

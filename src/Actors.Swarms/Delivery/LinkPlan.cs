@@ -1,7 +1,7 @@
 using System.Globalization;
 using Actors.Delivery;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>What a seed chooses for a run of the delivery swarm.</summary>
 internal sealed record LinkPlan

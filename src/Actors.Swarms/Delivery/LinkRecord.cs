@@ -1,6 +1,6 @@
 using Actors.Delivery;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Records one incarnation of a sender as its producer, its consumer and the network saw it, and checks the textbook properties at every event.</summary>
 /// <remarks>Cachin, Guerraoui and Rodrigues: perfect links PL1 to PL3; across crashes with a store, logged perfect links LPL1 to LPL3.</remarks>

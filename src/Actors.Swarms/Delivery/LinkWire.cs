@@ -1,6 +1,6 @@
 using Actors.Delivery;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks what the senders of links put on the network: never more than the window allows, including repeated copies.</summary>
 internal sealed class LinkWire(Simulation simulation, DeliverySettings settings)

@@ -1,7 +1,7 @@
 using Actors.Edge.Control;
 using Actors.Edge.Settings;
 using Actors.Replication.Operations;
-using Actors.TestKit;
+using Actors.Swarms;
 
 namespace Actors.Edge.Simulation;
 

@@ -10,7 +10,7 @@ using Actors.Hosting;
 using Actors.HttpCache;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.TestKit;
+using Actors.Swarms;
 using Akka.Configuration;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;

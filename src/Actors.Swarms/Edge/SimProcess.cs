@@ -1,4 +1,4 @@
-using Actors.TestKit;
+using Actors.Swarms;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 

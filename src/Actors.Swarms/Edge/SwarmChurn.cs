@@ -1,7 +1,6 @@
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication.Operations;
-using Actors.TestKit;
 
 namespace Actors.Edge.Simulation;
 

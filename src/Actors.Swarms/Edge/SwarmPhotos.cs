@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Actors.Edge.Fetching;
-using Actors.TestKit;
 
 namespace Actors.Edge.Simulation;
 

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using Actors.TestKit;
 
 namespace Actors.Edge.Simulation;
 

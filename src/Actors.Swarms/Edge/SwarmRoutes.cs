@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Actors.Edge.Peers;
 using Actors.Hosting;
-using Actors.TestKit;
 
 namespace Actors.Edge.Simulation;
 

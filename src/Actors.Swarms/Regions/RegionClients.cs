@@ -2,7 +2,7 @@ using Actors.Clustering;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Writes keys of all regions to a keyspace with <c>home = key</c>, and knows which of them must exist.</summary>
 internal sealed class RegionClients(Simulation simulation)

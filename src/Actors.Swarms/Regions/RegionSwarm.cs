@@ -3,9 +3,9 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Sharding;
-using static Actors.TestKit.RegionVerdict;
+using static Actors.Swarms.RegionVerdict;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// An operator adds regions slowly, mistypes zones, closes regions and retires nodes, while whole regions fail. After the last fault, each

@@ -4,7 +4,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Sharding;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Compares one status of a cluster without faults with the true zones of its nodes. It shares no rule with the status.</summary>
 /// <remarks>All keyspaces have three copies, and a group begins on two nodes.</remarks>

@@ -2,7 +2,7 @@ using System.IO.Hashing;
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks that a repeated request gets the same reply, and that a stale read returns a value that was true once.</summary>
 /// <remarks>A stale read never goes back in time within one run of a replica.</remarks>

@@ -5,7 +5,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The history of a group: which commands ran at which index, and with what result. Every replica must go through this history without a gap.</summary>
 /// <remarks>

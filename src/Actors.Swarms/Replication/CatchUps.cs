@@ -2,7 +2,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The replicas that have once acknowledged all that was committed, at most the lag of a member earlier.</summary>
 internal sealed class CatchUps(Simulation simulation, GroupSettings settings)

@@ -2,7 +2,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks the changes of a group's mode, by the directory's answers, the disks and the messages.</summary>
 internal sealed class ChangeInvariants

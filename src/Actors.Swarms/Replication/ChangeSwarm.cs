@@ -4,7 +4,7 @@ using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>An operator changes a group's mode again and again while clients read and write. Faults hit the members and the directory, many of them in the middle of a change.</summary>
 internal static class ChangeSwarm

@@ -4,7 +4,7 @@ using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Tests a chain with <c>reads = any</c>. Most seeds are short runs that cut links off while clients read. The others are full runs of <see cref="GroupSwarm"/>.</summary>
 internal static class CraqSwarm

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks a group whose views come from the directory, by its messages and disks. The group is a chain, or a primary and its backups.</summary>
 /// <remarks>

@@ -4,7 +4,7 @@ using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A view of two loses a disk while clients read and write. Faults hit the nodes while a learner takes the place.</summary>
 internal sealed class DiskSwarm(Simulation simulation, SimGroupOptions wiring, SimGroup group, KeyValueLoad load)

@@ -3,7 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks a replicated group at every step, by what can be seen from outside: messages, disks, applied commands and answers.</summary>
 /// <remarks>

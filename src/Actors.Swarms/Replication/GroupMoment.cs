@@ -1,4 +1,4 @@
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Events in a replicated group for which the swarm's faults can wait: see <see cref="FaultMoment.Name"/>.</summary>
 internal static class GroupMoment

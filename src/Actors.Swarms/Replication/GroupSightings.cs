@@ -1,7 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Notices the rare events that a good sweep of a replicated group must see, by its messages and disks.</summary>
 internal sealed class GroupSightings

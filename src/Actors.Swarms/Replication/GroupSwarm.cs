@@ -4,7 +4,7 @@ using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// Runs a replicated group under many kinds of faults at once. Each seed chooses the size, commit rule, read mode, timings, limits, faults and workload. The run first

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A state machine that sometimes stops for a while in the middle of a query, like a process that is paused there.</summary>
 /// <param name="machine">The state machine that answers.</param>

@@ -1,6 +1,6 @@
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A write with an idempotency token, and its answer.</summary>
 internal sealed record AnsweredWrite(KeyValueOperation Operation, ReadOnlyMemory<byte> Token, GroupReply Reply);

@@ -4,7 +4,7 @@ using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A client that does one operation after the other on a few keys, and records each operation and its answer.</summary>
 internal sealed class KeyValueWorkload : UntypedActor, IWithTimers

@@ -1,6 +1,6 @@
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Hides the late answers to reads from the checks of messages, in a run that parks reads.</summary>
 /// <remarks>A parked read is answered after its confirmation or lease has passed. The check of the history still sees its value.</remarks>

@@ -3,7 +3,7 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// A client that believes every replica to be the primary, and asks each for a read by its lease again and again. Only the fact that a replica answers is

@@ -3,7 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks the reads that links before the tail answer. It finds a wrong answer even when no client happens to see the newer value first.</summary>
 internal sealed class LinkReads(Simulation simulation)

@@ -2,7 +2,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The part of a group's log that a node's disk has. Entries up to the base were cut; their effect is in the state.</summary>
 internal sealed class LogOnDisk(SimNode node, GroupKeys keys)

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// Checks a lossy group by its messages. Each epoch has one primary, and each position one entry. No session id is given twice. Every loss is reported.

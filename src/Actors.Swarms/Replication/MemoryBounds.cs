@@ -2,7 +2,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks that memory is bounded: entries on their way to a backup, entries that wait for their commit, sessions, tokens and mailboxes.</summary>
 /// <remarks>It looks at messages and disks.</remarks>

@@ -4,7 +4,7 @@ using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Writes at a steady rate, whatever the answers take. The constructor waits for the first answer.</summary>
 internal sealed class PacedWrites

@@ -1,7 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks the linearizable reads of a chain. A member that has joined a later view must stop them, because that view may have answered writes that the old tail does not know.</summary>
 /// <remarks>The value itself is not checked here. It would only be wrong if the later view had answered a write already.</remarks>

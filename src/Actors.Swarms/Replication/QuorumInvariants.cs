@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks elections and commits by the votes and acknowledgements that were sent, not by what a primary believes.</summary>
 /// <remarks>

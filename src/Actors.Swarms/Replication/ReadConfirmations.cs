@@ -1,7 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// Checks reads by the messages. A primary answers a barrier read only when a majority has answered a message that it sent after the read arrived. In a view of the directory,

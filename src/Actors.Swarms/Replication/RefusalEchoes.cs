@@ -2,7 +2,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Late copies of a command that a head has refused. They arrive after the head has restarted, and one of them arrives just when it may order again.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The logs of all primaries, as far as they were sent. Each entry is stored by a hash that identifies the whole log up to it.</summary>
 internal sealed class SentLogs(Simulation simulation, GroupKeys keys)

@@ -7,7 +7,7 @@ using Actors.Replication.KeyValue;
 using Actors.Storage;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A replicated group in a simulation. The shipped actors run on simulated nodes, and are checked from outside by their messages, disks and state machines.</summary>
 internal sealed class SimGroup

@@ -2,7 +2,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// With default time-outs, one disk or all disks become slow. The group must stay calm, and answer in bounded time. Then it loses

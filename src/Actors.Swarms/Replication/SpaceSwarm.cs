@@ -4,7 +4,7 @@ using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A client writes more than some or all disks of a group can hold, while others work and faults hit the nodes.</summary>
 internal sealed class SpaceSwarm(Simulation simulation, SimGroup group, KeyValueLoad load)

@@ -1,6 +1,6 @@
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks that a stale read has every write that was acknowledged more than its age before the read began.</summary>
 internal sealed class StaleAges(Simulation simulation)

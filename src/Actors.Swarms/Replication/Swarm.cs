@@ -1,4 +1,4 @@
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A protocol that is tested under many kinds of faults at once. Each seed is one run, and chooses sizes, settings, faults and workload.</summary>
 /// <param name="Protocol">The protocol's name on the command line, such as <c>primary-backup</c>.</param>
@@ -6,7 +6,7 @@ namespace Actors.TestKit;
 internal sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?, SimulationOptions, SwarmRun> Run)
 {
     /// <summary>The seeds up to here are known to find rare mistakes. Faults that would shift their runs begin above it.</summary>
-    internal const int RecordedSeeds = 400;
+    internal const int RecordedSeeds = SimNode.RecordedSeeds;
 
     /// <summary>Primary-backup; see <see cref="GroupSwarm"/>.</summary>
     public static readonly Swarm PrimaryBackup = new("primary-backup", GroupSwarm.Run);

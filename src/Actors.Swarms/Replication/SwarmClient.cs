@@ -5,7 +5,7 @@ using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// Writes, reads and asks for the status through the group's own nodes. Each call runs the simulation until it has its result.

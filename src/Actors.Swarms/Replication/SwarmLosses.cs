@@ -5,7 +5,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The last part of a run that has converged: an operator accepts a loss although members are alive, or the directory loses its latest views.</summary>
 /// <remarks>

@@ -7,7 +7,7 @@ using Actors.Storage;
 using Actors.Wire;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Acts as the group's operator during a run, through a client outside the group.</summary>
 internal sealed class SwarmOperator

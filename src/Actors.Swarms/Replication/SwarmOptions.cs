@@ -1,6 +1,6 @@
 using Actors.Membership;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Values that are the same in every run of a swarm, instead of chosen by each seed.</summary>
 internal sealed record SwarmOptions

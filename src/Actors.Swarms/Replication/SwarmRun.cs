@@ -1,4 +1,4 @@
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The result of one seed.</summary>
 /// <param name="Seed">The seed.</param>

@@ -1,7 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The faults of the swarm's runs: faults at any time, and situations in which replication protocols are known to fail.</summary>
 internal static class SwarmScenarios

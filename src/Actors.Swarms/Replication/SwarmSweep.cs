@@ -1,4 +1,4 @@
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Runs a range of seeds of one protocol on several threads. Each simulation runs on one thread. The result does not depend on the number of threads.</summary>
 internal sealed class SwarmSweep
@@ -7,7 +7,7 @@ internal sealed class SwarmSweep
     public const int SeedsToSeeEverything = 300;
 
     /// <summary>The property that a run breaks when it takes longer than <see cref="TimeLimit"/>.</summary>
-    public const string RunEnds = "The Run Ends In Time";
+    public const string RunEnds = RunLimit.RunEnds;
 
     private readonly Lock _lock = new();
     private readonly List<SwarmRun> _violations = [];

@@ -1,6 +1,6 @@
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The last part of a run with elections: an old primary removes entries that are still on their way to its disk.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks when a replica supports a candidate in a pre-vote: only after its promise to a primary has ended, and only if the candidate has the view that left the replica out.</summary>
 /// <remarks>A breach of these rules seldom leads to a second primary or a wrong read. That needs several more coincidences in the same election.</remarks>

@@ -1,6 +1,6 @@
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The context of a command, with a list of the changes of keys that the command has published.</summary>
 internal sealed class WatchedContext(ApplyContext inner) : ApplyContext

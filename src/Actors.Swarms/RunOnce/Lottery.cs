@@ -1,6 +1,6 @@
 using Actors.Typed;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The reply to a command of a <see cref="Lottery"/>, and a line of its list. It says what the command read and did.</summary>
 /// <param name="Id">The command.</param>

@@ -2,7 +2,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Typed;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Submits the commands of one <see cref="Lottery"/>, and compares their replies with its final list.</summary>
 /// <param name="key">The shard key.</param>

@@ -1,4 +1,4 @@
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The releases of an application, in the order in which a running group may get them.</summary>
 internal enum AppRelease

@@ -1,7 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Knows which release of an application each node runs, and deploys the next ones by rolling restarts.</summary>
 internal sealed class Rollout

@@ -4,7 +4,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Typed;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// Runs a <see cref="Lottery"/> with random results in a group that changes its protocol, in a lossy group, or in a keyspace whose shards

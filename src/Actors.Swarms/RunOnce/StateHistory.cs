@@ -3,7 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The state of each group that runs once, after each entry. All replicas and look-aheads must see the same one there.</summary>
 /// <remarks>

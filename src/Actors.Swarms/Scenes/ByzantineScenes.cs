@@ -1,7 +1,7 @@
 using Actors.Broadcast;
 using Actors.Membership;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The scenes of Bracha's broadcast among four members, of which n1 sends.</summary>
 internal static class ByzantineScenes

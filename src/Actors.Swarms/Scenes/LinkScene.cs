@@ -2,7 +2,7 @@ using Actors.Delivery;
 using Actors.Membership;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The scene of a reliable link on a network that loses messages.</summary>
 internal static class LinkScene

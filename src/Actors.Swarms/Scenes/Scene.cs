@@ -6,7 +6,7 @@ using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A short run that explains one case of a protocol, with the shipped actors. The pictures in the documentation are scenes.</summary>
 /// <param name="Name">The name on the command line, such as <c>chain-loses-its-head</c>.</param>

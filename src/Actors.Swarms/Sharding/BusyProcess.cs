@@ -2,7 +2,7 @@ using Actors.Replication;
 using Actors.Replication.Client;
 using Actors.Sharding;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A process that is busy now and then. A request to a shard then leaves late, or its answer is handled late.</summary>
 /// <param name="context">The node.</param>

@@ -3,7 +3,7 @@ using Actors.Replication;
 using Actors.Replication.Client;
 using Akka.Actor;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The links of a client, on which a late copy of a refused command can arrive just when its range has come back.</summary>
 /// <remarks>

@@ -3,7 +3,7 @@ using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Sharding;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>What must come true in a keyspace after all faults have ended.</summary>
 /// <param name="simulation">The run.</param>

@@ -3,7 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Sharding;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A shard forgets that it has given a range away. One member is cut off during a split, and an operator then continues the group from that member.</summary>
 /// <remarks>The clients have ended their writes before. So the loss takes only the steps of the hand-over, and each key must keep its value.</remarks>

@@ -3,7 +3,7 @@ using Actors.Clustering;
 using Actors.Membership;
 using Actors.Sharding;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>An operator who splits, merges and drains through <see cref="IClusterAdmin"/>. The shipped jobs do the work.</summary>
 /// <param name="simulation">The run.</param>

@@ -4,7 +4,7 @@ using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Sharding;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A client that reads near copies, scans and watches, on a node without shards. Every answer is compared with the true changes of the keys.</summary>
 /// <param name="simulation">The run.</param>

@@ -4,7 +4,7 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Sharding;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// Splits and merges the shards of a keyspace under all faults at once, while clients write, read, scan and watch. In half of the runs all

@@ -9,7 +9,7 @@ using Actors.Replication.StateTransfer;
 using Actors.Sharding;
 using Actors.Storage;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>What the shards of a simulated keyspace have applied: the places that each of them serves, and all changes of each key.</summary>
 /// <param name="world">Reports violations, and has the time.</param>

@@ -2,7 +2,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Sharding;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Stands for the movers whose process stopped just before they sent a step. Such a step arrives when its group has just sealed or opened a range, perhaps in a later hand-over.</summary>
 /// <remarks>Random pauses seldom end within these few milliseconds. So this mover repeats steps that other movers have sent.</remarks>

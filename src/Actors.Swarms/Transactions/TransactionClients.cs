@@ -1,9 +1,9 @@
 using System.Text;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
-using static Actors.TestKit.TransactionModel;
+using static Actors.Swarms.TransactionModel;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Sends random operations of the <see cref="TransactionModel"/>, and records them.</summary>
 /// <param name="parts">The number of shard keys. Each has three keys.</param>

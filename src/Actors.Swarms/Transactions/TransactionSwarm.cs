@@ -2,7 +2,7 @@ using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks transactions and keys that expire for linearizability, in a group, a chain, or a keyspace whose shards change.</summary>
 internal sealed class TransactionSwarm : WholeNodeSwarm

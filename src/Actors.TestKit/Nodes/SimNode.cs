@@ -6,6 +6,9 @@ namespace Actors.TestKit;
 /// <summary>A simulated machine: a clock, a disk, a place in the network, and the actors of its present run.</summary>
 public sealed class SimNode
 {
+    /// <summary>Newer faults begin above this seed, so that the recorded runs stay as they are.</summary>
+    internal const int RecordedSeeds = 400;
+
     private const char LifeMark = '~';      // "n1~2" is the root of the actors of n1's second run; no node name contains this character
 
     private readonly Simulation _simulation;
@@ -21,7 +24,7 @@ public sealed class SimNode
         _random = simulation.RandomFor($"node {id}");
         Id = id;
         Clock = new SimClock(World);
-        Disk = new SimDisk(this, simulation.RandomFor($"disk {id}")) { HasSlowInsertions = simulation.Seed > Swarm.RecordedSeeds };
+        Disk = new SimDisk(this, simulation.RandomFor($"disk {id}")) { HasSlowInsertions = simulation.Seed > RecordedSeeds };
     }
 
     /// <summary>Its name.</summary>

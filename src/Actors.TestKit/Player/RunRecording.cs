@@ -4,7 +4,8 @@ using Actors.Replication;
 namespace Actors.TestKit;
 
 /// <summary>Keeps everything that happens in a simulation, for a player or a picture. Give it to <see cref="SimulationOptions.Recording"/>. It changes nothing in the run.</summary>
-/// <remarks>It keeps every message between nodes, so it needs memory: about 10 MB for a run of <see cref="GroupSwarm"/>. A second simulation with the same recording replaces the first.</remarks>
+/// <remarks>It keeps every message between nodes, so it needs memory: about 10 MB for a run of a swarm.
+/// A second simulation with the same recording replaces the first.</remarks>
 public sealed class RunRecording
 {
     internal List<Sent> Messages { get; } = [];
@@ -34,7 +35,7 @@ public sealed class RunRecording
         PlayerPage.Write(to, this, title, schedule);
     }
 
-    /// <summary>Writes an SVG picture of the run. It suits a run of at most a few dozen messages, like a <see cref="Scene"/>.</summary>
+    /// <summary>Writes an SVG picture of the run. It suits a run of at most a few dozen messages, like a scene.</summary>
     /// <param name="to">Gets the picture.</param>
     /// <param name="title">What the picture shows.</param>
     public void WritePicture(TextWriter to, string title)

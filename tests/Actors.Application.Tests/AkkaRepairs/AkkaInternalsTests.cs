@@ -19,7 +19,7 @@ using Akka.Remote;
 using Akka.Serialization;
 using AkkaCluster = Akka.Cluster.Cluster;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The internals of Akka that we depend on, where no test of a feature would notice a change.</summary>
 public sealed class AkkaInternalsTests

@@ -6,7 +6,7 @@ using System.Reflection.PortableExecutable;
 using System.Runtime.Loader;
 using System.Text;
 
-namespace Actors.Persistence.Tests.NewAkka;
+namespace Actors.Application.Tests.NewAkka;
 
 /// <summary>Copies of Akka's assemblies in which some internals have other names. Akka's own code refers to them by their rows.</summary>
 internal sealed class RenamedAkka

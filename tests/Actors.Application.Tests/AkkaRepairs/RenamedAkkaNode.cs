@@ -1,9 +1,9 @@
-using Actors.Persistence.Tests.Application;
+using Actors.Application.Tests;
 using Akka.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 
-namespace Actors.Persistence.Tests.NewAkka;
+namespace Actors.Application.Tests.NewAkka;
 
 /// <summary>A node of <see cref="RenamedAkkaTests"/>. Its arguments are settings. It prints how its start went, and ends.</summary>
 internal static class RenamedAkkaNode

@@ -1,13 +1,13 @@
 using System.Diagnostics;
 using System.Reflection;
 using Actors.Hosting;
-using Actors.Persistence.Tests.Application;
+using Actors.Application.Tests;
 using Actors.Wire;
 using Akka.Configuration;
 using Xunit.Abstractions;
 using static Actors.Wire.AkkaInternals;
 
-namespace Actors.Persistence.Tests.NewAkka;
+namespace Actors.Application.Tests.NewAkka;
 
 /// <summary>Runs the check on copies of Akka whose internals have really changed.</summary>
 public sealed class RenamedAkkaTests(ITestOutputHelper output) : IDisposable

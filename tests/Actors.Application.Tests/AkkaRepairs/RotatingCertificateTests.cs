@@ -3,13 +3,13 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Actors.Persistence.Tests.Application;
+using Actors.Application.Tests;
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.IO;
 using Akka.Remote.Transport.DotNetty;
 
-namespace Actors.Persistence.Tests.NewAkka;
+namespace Actors.Application.Tests.NewAkka;
 
 /// <summary>The application gives Akka.Remote a source of certificates, and renews them while its node runs.</summary>
 [Gate]

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary>Akka's own scheduler is the oracle, so each test runs with both.</summary>
 public sealed class SchedulerTests

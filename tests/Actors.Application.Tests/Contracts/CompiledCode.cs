@@ -7,7 +7,7 @@ using Actors.Typed;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 
-namespace Actors.Persistence.Tests.Application.Contracts;
+namespace Actors.Application.Tests.Contracts;
 
 /// <summary>Compiles one release of a program, so that two releases can have the same names.</summary>
 internal static class CompiledCode

@@ -9,7 +9,7 @@ using Actors.Replication.Operations;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 
-namespace Actors.Persistence.Tests.Application.Contracts;
+namespace Actors.Application.Tests.Contracts;
 
 /// <summary>Releases of one shop follow each other on nodes with disks and sockets.</summary>
 [Gate]

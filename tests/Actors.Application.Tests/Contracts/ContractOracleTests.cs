@@ -4,7 +4,7 @@ using System.Text.Json;
 using Actors.Contracts;
 using Xunit.Abstractions;
 
-namespace Actors.Persistence.Tests.Application.Contracts;
+namespace Actors.Application.Tests.Contracts;
 
 /// <summary>The oracle writes values with the old type, reads them with the new one, and compares each member that both have.</summary>
 [Gate]

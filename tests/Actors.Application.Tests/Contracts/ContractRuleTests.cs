@@ -2,7 +2,7 @@ using System.Reflection;
 using Actors.Contracts;
 using Microsoft.CodeAnalysis;
 
-namespace Actors.Persistence.Tests.Application.Contracts;
+namespace Actors.Application.Tests.Contracts;
 
 /// <summary>The table of the manual, change by change. The type <c>T</c> has the contract.</summary>
 [Gate]

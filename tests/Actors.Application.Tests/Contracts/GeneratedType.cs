@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Actors.Persistence.Tests.Application.Contracts;
+namespace Actors.Application.Tests.Contracts;
 
 /// <summary>A member of a generated class. Its name in C# never changes, so the oracle can follow it through a rename in JSON.</summary>
 /// <param name="Kind">A keyword of C#, or the name of a generated type.</param>

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Actors.Hosting;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class BlockingHandlerTests
 {

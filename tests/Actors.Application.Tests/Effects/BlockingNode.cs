@@ -2,7 +2,7 @@ using Actors.Typed;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A node whose handler blocks until all calls do. It is a process, because the tests have fixed their thread pool.</summary>
 internal static class BlockingNode

@@ -4,7 +4,7 @@ using Actors.Replication;
 using Actors.Typed;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Results of effects that JSON cannot carry.</summary>
 public sealed class EffectResultTests

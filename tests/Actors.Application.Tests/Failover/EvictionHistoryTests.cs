@@ -3,7 +3,7 @@ using Actors.Persistence.Failover;
 using Actors.Persistence.Monitoring;
 using Actors.Timing;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class EvictionHistoryTests : IClock
 {

@@ -1,9 +1,10 @@
 using Actors.Membership;
 using Actors.Museum;
 using Actors.Persistence.Failover;
+using Actors.Swarms;
 using Actors.TestKit;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class FailoverSwarmTests
 {

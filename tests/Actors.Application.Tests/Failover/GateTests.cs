@@ -9,10 +9,10 @@ using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
 using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Echo = Actors.Persistence.Tests.FastFailoverTests.Echo;
+using Echo = Actors.Application.Tests.FastFailoverTests.Echo;
 using LeaseGate = Actors.Persistence.Failover.Gate;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class GateTests
 {
@@ -23,7 +23,7 @@ public sealed class GateTests
         small { mailbox-type = "Akka.Dispatch.BoundedMailbox", mailbox-capacity = 1, mailbox-push-timeout-time = 0 s }
         marked.mailbox-type = "{{typeof(MarkedMailbox).AssemblyQualifiedName}}"
         with-mailbox { type = Dispatcher, executor = default-executor, mailbox-type = "Akka.Dispatch.UnboundedMailbox" }
-        akka.actor.mailbox.requirements."{{typeof(IMarked).FullName}}, Actors.Persistence.Tests" = marked
+        akka.actor.mailbox.requirements."{{typeof(IMarked).FullName}}, Actors.Application.Tests" = marked
         akka.actor.deployment."/deployed/*".mailbox = priority
         """;
 

@@ -9,7 +9,7 @@ using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
 using Akka.Hosting;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A shard is handed off while the mailboxes of sharding lose messages. Akka alone would wait for an hour.</summary>
 public sealed class HandOffTests

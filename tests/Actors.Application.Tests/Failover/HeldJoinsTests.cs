@@ -4,7 +4,7 @@ using Akka.Actor.Setup;
 using Akka.Cluster;
 using Akka.Configuration;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The message that ends a join is not public, so these tests use the real Akka.Cluster.</summary>
 public sealed class HeldJoinsTests
@@ -12,7 +12,7 @@ public sealed class HeldJoinsTests
     private const string Settings = """
         akka.actor.provider = cluster
         akka.remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 }
-        akka.actor.mailbox.unbounded-queue-based.mailbox-type = "Actors.Persistence.Failover.GatedMailbox, Actors.Persistence"
+        akka.actor.mailbox.unbounded-queue-based.mailbox-type = "Actors.Persistence.Failover.GatedMailbox, Actors.Application"
         akka.loglevel = WARNING
         """;
 

@@ -3,11 +3,12 @@ using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Actors.Persistence.Failover;
 using Actors.Replication;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Timing;
 using Akka.Cluster;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>One renewer and the journal's state machine, step by step.</summary>
 public sealed class LeaseRenewerTests

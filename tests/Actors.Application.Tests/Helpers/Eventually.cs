@@ -1,4 +1,4 @@
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Waits for real processes.</summary>
 internal static class Eventually

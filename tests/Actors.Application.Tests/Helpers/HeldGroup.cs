@@ -1,7 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Holds back the answers of a group while a test begins its writes, so that they share commands. No timer fires.</summary>
 internal sealed class HeldGroup(IReplicatedGroup group, Task release) : TimeProvider, IReplicatedGroup

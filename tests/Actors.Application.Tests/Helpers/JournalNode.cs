@@ -14,7 +14,7 @@ using Akka.Streams.Dsl;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The base of tests that start their own node. It has the replicated journal, and Akka.Persistence.Sql on SQLite.</summary>
 public abstract class JournalNode : IAsyncLifetime

@@ -6,7 +6,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>An application with <c>AddReplication</c> on a test node.</summary>
 internal sealed class MemoryApp(Action<HostApplicationBuilder> add) : IAsyncDisposable

@@ -7,7 +7,7 @@ using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>An application with one node, which uses the journal and the lease wherever Akka.NET takes them.</summary>
 [CollectionDefinition(nameof(Node))]

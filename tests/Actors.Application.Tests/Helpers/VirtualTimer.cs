@@ -1,4 +1,4 @@
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A clock in milliseconds with one timer.</summary>
 internal sealed class VirtualTimer : TimeProvider, ITimer

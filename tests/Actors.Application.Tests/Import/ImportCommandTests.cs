@@ -3,7 +3,7 @@ using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
 using Actors.Replication.Operations;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The steps of an import in the journal's state machine.</summary>
 public sealed class ImportCommandTests

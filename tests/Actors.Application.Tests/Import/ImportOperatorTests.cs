@@ -6,7 +6,7 @@ using Akka.Persistence.Query;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit.Abstractions;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>An operator takes the steps of an import in any order, and follows each advice. The actors always get their history.</summary>
 public sealed class ImportOperatorTests(ITestOutputHelper output) : SqlNode

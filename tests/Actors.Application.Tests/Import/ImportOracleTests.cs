@@ -8,7 +8,7 @@ using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Akka.Persistence.Sql is the oracle: after the switch, each recovery and query answers as it did.</summary>
 public sealed class ImportOracleTests : SqlNode

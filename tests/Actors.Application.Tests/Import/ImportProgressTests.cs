@@ -2,7 +2,7 @@ using Actors.Hosting.Monitoring;
 using Actors.Persistence.Import;
 using Akka.Event;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>What an import does and says while its database is silent.</summary>
 public sealed class ImportProgressTests

@@ -3,7 +3,7 @@ using Actors.Persistence.Import;
 using Akka.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>What an import cannot keep, it refuses with one line, and it does not switch.</summary>
 public sealed class ImportRefusalTests : SqlNode

@@ -12,7 +12,7 @@ using Akka.Streams.Dsl;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The move of an application: following, the switch, and the time after it.</summary>
 public sealed class ImportSwitchTests : SqlNode
@@ -39,7 +39,7 @@ public sealed class ImportSwitchTests : SqlNode
         var seen = new Seen();
         Services = services => services.AddSingleton(seen);
         await FillAsync("cart", 3);
-        Features = akka => akka.WithProjectionPart<Recorder>("recorder", Projections.Source.All, new() { AcceptGaps = true });
+        Features = akka => akka.WithProjectionPart<Recorder>("recorder", Persistence.Projections.Source.All, new() { AcceptGaps = true });
         await StartAsync(Follow, $"{Timeout} = 1 s");
         await WriteAsync(Sql, "cart", 4, 2);
         await Eventually.TrueAsync(

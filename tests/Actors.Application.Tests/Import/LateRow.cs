@@ -1,6 +1,6 @@
 using Actors.Persistence.Import;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>An event that has its ordering, and commits later or never. It has no serializer's id, like the rows of old plugins.</summary>
 internal static class LateRow

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using MySqlConnector;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A new MariaDB server on loopback. Its collation ignores case, as the default one does.</summary>
 internal sealed class MariaDb : IDisposable

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Does to Akka.Persistence.Sql what an application and its operators do in years.</summary>
 internal sealed class RandomHistory(ActorSystem system, TestDatabase database, Random random)

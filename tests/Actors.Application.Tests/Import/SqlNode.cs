@@ -8,7 +8,7 @@ using Akka.Hosting;
 using Akka.Persistence.Query;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The base of tests whose node uses Akka.Persistence.Sql, and may import it.</summary>
 public abstract class SqlNode : JournalNode

@@ -6,7 +6,7 @@ using Microsoft.Data.Sqlite;
 using MySqlConnector;
 using Npgsql;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>An empty database for Akka.Persistence.Sql.</summary>
 /// <param name="Provider">The plugin's name of the driver.</param>

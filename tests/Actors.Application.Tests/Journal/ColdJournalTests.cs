@@ -1,6 +1,6 @@
 using Actors.Replication;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A journal that is larger than the memory. The same journal in memory is the oracle.</summary>
 public sealed class ColdJournalTests

@@ -1,10 +1,10 @@
 using Actors.Hosting.Projections;
-using Actors.Persistence.Tests.Application;
+using Actors.Application.Tests;
 using Actors.Replication;
 using Actors.Typed;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class DiskReserveTests
 {

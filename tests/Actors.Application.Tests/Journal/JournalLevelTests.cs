@@ -1,7 +1,7 @@
 using System.Text;
 using Actors.Replication.Operations;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>What the second level of the journal adds, and that the first level stays as earlier versions apply it.</summary>
 public sealed class JournalLevelTests

@@ -1,7 +1,7 @@
 using System.Text;
 using Actors.Replication.Operations;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The rules of the journal and the snapshot store, on a group whose entries are applied at once.</summary>
 public sealed class JournalTests

@@ -3,7 +3,7 @@ using Actors.Hosting.Journals;
 using Actors.Replication;
 using Actors.Wire;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>What an operator sees of a journal with three groups, and the marks of its events.</summary>
 public sealed class JournalViewTests

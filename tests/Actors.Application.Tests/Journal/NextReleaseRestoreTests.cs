@@ -8,9 +8,9 @@ using Actors.Typed;
 using Akka.Hosting;
 using Akka.Persistence.Query;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using static Actors.Persistence.Tests.PluginOptionsTests;
+using static Actors.Application.Tests.PluginOptionsTests;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The backup has a journal with three events, and the projection "counts".</summary>
 public sealed class NextReleaseRestoreTests : ProjectionNode

@@ -1,6 +1,6 @@
 using Actors.Replication.Operations;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A query whose offset lies beyond the end of the replica that answers.</summary>
 public sealed class OffsetCheckTests

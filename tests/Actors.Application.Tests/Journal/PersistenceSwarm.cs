@@ -2,9 +2,10 @@ using System.Text;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Swarms;
 using Actors.TestKit;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>
 /// Runs the journal and a lease on three simulated nodes under all faults at once. On every node an actor with the same persistence id recovers and writes, as a coordinator of sharding does that moves while

@@ -1,4 +1,4 @@
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class PersistenceSwarmTests
 {

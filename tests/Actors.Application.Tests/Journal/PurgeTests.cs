@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Deleted events and snapshots leave the data folder of an application.</summary>
 public sealed class PurgeTests : JournalNode

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Actors.Replication;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A query runs on the thread of its replica. So its work has a bound, however much the journal holds or has deleted.</summary>
 public sealed class QueryCostTests

@@ -6,7 +6,7 @@ using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class QueryTests : JournalNode
 {

@@ -5,14 +5,14 @@ using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Journals that come from the backup of a whole cluster. Their readers have seen events that the backup lacks.</summary>
 public sealed class RestoredJournalTests : JournalNode
 {
     private const string Tenant = """
-        akka.persistence.journal.b.class = "Actors.Persistence.ReplicatedJournal, Actors.Persistence"
-        akka.persistence.snapshot-store.b.class = "Actors.Persistence.ReplicatedSnapshotStore, Actors.Persistence"
+        akka.persistence.journal.b.class = "Actors.Persistence.ReplicatedJournal, Actors.Application"
+        akka.persistence.snapshot-store.b.class = "Actors.Persistence.ReplicatedSnapshotStore, Actors.Application"
         """;
 
     private static readonly string[] Ids = ["a", "b", "c", "d", "e", "f"];

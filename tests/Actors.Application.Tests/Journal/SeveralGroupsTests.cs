@@ -2,7 +2,7 @@ using Akka.Configuration;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class SeveralGroupsTests : JournalNode
 {

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>From the third level on, writes share commands and events share rows. The fifth level spares ids that write seldom.</summary>
 public sealed class SharedRowTests

@@ -5,7 +5,7 @@ using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>An application with an event that it cannot read.</summary>
 public sealed class SkippedEventTests : JournalNode
@@ -60,7 +60,7 @@ public sealed class SkippedEventTests : JournalNode
     [Fact, Gate]
     public async Task A_copy_keeps_the_number_of_a_skipped_last_event()
     {
-        await StartAsync(settings: """akka.persistence.journal.b.class = "Actors.Persistence.ReplicatedJournal, Actors.Persistence" """);
+        await StartAsync(settings: """akka.persistence.journal.b.class = "Actors.Persistence.ReplicatedJournal, Actors.Application" """);
         var target = Plugins with { Journal = "akka.persistence.journal.b" };
         await WriteAsync(Plugins, "cart", 1, 3);
         await IJournalFeature.ViewsOf(Sys)[0].MarkAsync("cart", 3, isSkipped: true, "ops", "wrong", default);
@@ -75,8 +75,8 @@ public sealed class SkippedEventTests : JournalNode
     public async Task Each_plugin_id_with_its_own_groups_is_a_journal_of_its_own()
     {
         await StartAsync(groups: 2, settings: """
-            akka.persistence.journal.b.class = "Actors.Persistence.ReplicatedJournal, Actors.Persistence"
-            akka.persistence.journal.c { class = "Actors.Persistence.ReplicatedJournal, Actors.Persistence", group = persistence }
+            akka.persistence.journal.b.class = "Actors.Persistence.ReplicatedJournal, Actors.Application"
+            akka.persistence.journal.c { class = "Actors.Persistence.ReplicatedJournal, Actors.Application", group = persistence }
             """);
         await WriteAsync(Plugins with { Journal = "akka.persistence.journal.b" }, "invoice", 1, 1);
 

@@ -3,13 +3,13 @@ using Actors.Persistence.EntityStore;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
 using Actors.Persistence.Projections;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Actors.Typed;
 using Akka.Actor;
 using Akka.Persistence;
 using static Actors.Testing.StoredBytes;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The bytes that the journal and the leases write into the log and the state of their groups.</summary>
 [Trait("Part", "checks")]

@@ -2,7 +2,7 @@ using Actors.Carts;
 using Akka.Actor;
 using Akka.Coordination;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The lease as Akka.NET uses it. <see cref="PersistenceSwarm"/> tests it under faults.</summary>
 [Collection(nameof(Node))]

@@ -1,9 +1,10 @@
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Swarms;
 using Actors.TestKit;
 using static Actors.Testing.SimulatedNodes;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Nodes with different lease times, as in a rolling change. Task.Run lets tasks continue on the simulation's thread.</summary>
 public sealed class LeaseTimesTests

@@ -1,16 +1,16 @@
 using System.Diagnostics;
 using System.Globalization;
 using Actors.Hosting;
-using Actors.Persistence.Tests.Application;
-using Actors.Persistence.Tests.NamedTypes;
-using Actors.Persistence.Tests.NewAkka;
+using Actors.Application.Tests;
+using Actors.Application.Tests.NamedTypes;
+using Actors.Application.Tests.NewAkka;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Microsoft.Extensions.Hosting;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A node of <see cref="SingletonTests"/>. Its arguments are its number, a folder and HOCON. It ends with its input.</summary>
 internal static class SingletonNode

@@ -3,7 +3,7 @@ using System.Globalization;
 using Actors.Carts;
 using Xunit.Abstractions;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A singleton with the lease on three real processes, while their network is cut.</summary>
 [Collection(nameof(RealProcesses))]

@@ -1,6 +1,6 @@
 using Akka.Configuration.Hocon;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Akka ignores a setting that nobody reads. So after a rename, a user would get the default without a word.</summary>
 [Trait("Part", "checks")]

@@ -1,6 +1,6 @@
 using Actors.Carts;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The sample, with real processes that are killed.</summary>
 [Collection(nameof(RealProcesses))]

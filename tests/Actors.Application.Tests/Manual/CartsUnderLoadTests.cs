@@ -4,7 +4,7 @@ using System.Globalization;
 using Actors.Carts;
 using Xunit.Abstractions;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Each node of the sample writes to all carts while nodes are killed. One round of kills runs, or more rounds for <c>CARTS_SECONDS</c>.</summary>
 [Collection(nameof(RealProcesses))]

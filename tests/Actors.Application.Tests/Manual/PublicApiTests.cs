@@ -1,7 +1,7 @@
 using System.Reflection;
 using PublicApiGenerator;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 [Trait("Part", "checks")]
 public sealed class PublicApiTests

@@ -1,6 +1,6 @@
 using Actors.Sample;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public class SampleTests
 {

@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Compiles the C# in the manual. The test is in this project because the project references the packages that the snippets use.</summary>
 /// <remarks>A snippet with using directives must compile by itself. Any other snippet gets the usual namespaces, the types of its page, and the names in <see cref="Given"/>.</remarks>

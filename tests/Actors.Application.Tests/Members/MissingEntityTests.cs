@@ -4,7 +4,7 @@ using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary>An Akka cluster in which some programs lack a type of entity.</summary>
 [Gate]

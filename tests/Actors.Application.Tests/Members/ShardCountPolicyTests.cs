@@ -1,7 +1,7 @@
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Members;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 public sealed class ShardCountPolicyTests
 {

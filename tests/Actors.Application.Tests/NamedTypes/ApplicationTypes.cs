@@ -6,7 +6,7 @@ using System.Text.Json.Serialization;
 using Actors.Typed;
 using Fallback = Newtonsoft.Json;
 
-namespace Actors.Persistence.Tests.NamedTypes;
+namespace Actors.Application.Tests.NamedTypes;
 
 /// <summary>Types as applications write them. The text of each one shows all its state. "Cured" follows the advice of a refusal.</summary>
 internal static class ApplicationTypes

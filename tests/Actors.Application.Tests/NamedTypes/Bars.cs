@@ -1,11 +1,11 @@
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Actors.Replication;
 using Actors.Typed;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 
-namespace Actors.Persistence.Tests.Application.Upgrading;
+namespace Actors.Application.Tests.Upgrading;
 
 [Name("bar-spent-1")] internal sealed record SpentV1(int Euros);
 [Name("bar-spent-2")] internal sealed record SpentV2(long Cents);

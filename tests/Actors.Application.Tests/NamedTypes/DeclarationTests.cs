@@ -9,7 +9,7 @@ using Akka.Hosting;
 using Akka.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests.NamedTypes;
+namespace Actors.Application.Tests.NamedTypes;
 
 /// <summary>Which named types are refused at the start.</summary>
 public sealed class DeclarationTests

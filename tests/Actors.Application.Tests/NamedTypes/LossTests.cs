@@ -14,9 +14,9 @@ using Akka.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using NodaTime;
-using static Actors.Persistence.Tests.NamedTypes.ApplicationTypes;
+using static Actors.Application.Tests.NamedTypes.ApplicationTypes;
 
-namespace Actors.Persistence.Tests.NamedTypes;
+namespace Actors.Application.Tests.NamedTypes;
 
 /// <summary>What a host refuses and logs by default, in the strict mode, and in the first step of a change-over.</summary>
 public sealed class LossTests : IAsyncLifetime

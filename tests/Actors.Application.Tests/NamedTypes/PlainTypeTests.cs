@@ -3,7 +3,7 @@ using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
 using CsCheck;
 
-namespace Actors.Persistence.Tests.NamedTypes;
+namespace Actors.Application.Tests.NamedTypes;
 
 public sealed class PlainTypeTests
 {

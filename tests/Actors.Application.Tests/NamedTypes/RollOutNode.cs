@@ -14,7 +14,7 @@ using Akka.Persistence.Query;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace Actors.Persistence.Tests.NamedTypes;
+namespace Actors.Application.Tests.NamedTypes;
 
 /// <summary>How far a node is in its change to declared names.</summary>
 internal enum Stage

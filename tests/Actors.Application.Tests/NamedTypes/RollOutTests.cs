@@ -2,7 +2,7 @@ using System.Globalization;
 using Actors.Carts;
 using Xunit.Abstractions;
 
-namespace Actors.Persistence.Tests.NamedTypes;
+namespace Actors.Application.Tests.NamedTypes;
 
 /// <summary>Three processes change to declared names, one at a time, while each of them writes to all carts.</summary>
 [Collection(nameof(RealProcesses))]

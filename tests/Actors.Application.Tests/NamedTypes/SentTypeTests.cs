@@ -10,7 +10,7 @@ using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace Actors.Persistence.Tests.NamedTypes;
+namespace Actors.Application.Tests.NamedTypes;
 
 /// <summary>Messages with declared names between two actor systems.</summary>
 public sealed class SentTypeTests : IAsyncLifetime

@@ -19,10 +19,10 @@ using Microsoft.FSharp.Collections;
 using Microsoft.FSharp.Core;
 using NodaTime;
 using NodaTime.Serialization.SystemTextJson;
-using static Actors.Persistence.Tests.NamedTypes.ApplicationTypes;
-using Size = Actors.Persistence.Tests.NamedTypes.ApplicationTypes.Size;
+using static Actors.Application.Tests.NamedTypes.ApplicationTypes;
+using Size = Actors.Application.Tests.NamedTypes.ApplicationTypes.Size;
 
-namespace Actors.Persistence.Tests.NamedTypes;
+namespace Actors.Application.Tests.NamedTypes;
 
 /// <summary>Generated values of many shapes of types, in the strict mode and in Akka's default serializer.</summary>
 public sealed class ShapeTests(ShapeTests.Host host) : IClassFixture<ShapeTests.Host>

@@ -9,7 +9,7 @@ using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Serialization;
 
-namespace Actors.Persistence.Tests.NamedTypes;
+namespace Actors.Application.Tests.NamedTypes;
 
 /// <summary>Events and snapshots before and after an application declares names, and renames its classes.</summary>
 public sealed class StoredTypeTests : JournalNode

@@ -1,6 +1,6 @@
 using System.Data.Common;
 using Actors.Persistence.Projections;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Actors.Typed;
 using Akka.Persistence.Query;
 using Akka.Streams;
@@ -9,7 +9,7 @@ using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Source = Actors.Persistence.Projections.Source;
 
-namespace Actors.Persistence.Tests.Application.Upgrading;
+namespace Actors.Application.Tests.Upgrading;
 
 /// <summary>Each reader must find a history in old types equal to its twin, which was written in the newest type.</summary>
 [Gate]

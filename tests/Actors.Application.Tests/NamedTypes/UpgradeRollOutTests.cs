@@ -1,8 +1,8 @@
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Akka.Cluster.Hosting;
 using Akka.Configuration;
 
-namespace Actors.Persistence.Tests.Application.Upgrading;
+namespace Actors.Application.Tests.Upgrading;
 
 /// <summary>Members with different releases in one cluster.</summary>
 [Gate]

@@ -1,13 +1,13 @@
 using Actors.EntityRuntime;
 using Actors.Persistence.Projections;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Typed;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 
-namespace Actors.Persistence.Tests.Application.Upgrading;
+namespace Actors.Application.Tests.Upgrading;
 
 /// <summary>One release after the other on the same data.</summary>
 [Gate]

@@ -1,10 +1,10 @@
 using Actors.EntityRuntime;
 using Actors.Hosting.NamedTypes;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Actors.Typed;
 using Akka.Configuration;
 
-namespace Actors.Persistence.Tests.Application.Upgrading;
+namespace Actors.Application.Tests.Upgrading;
 
 public sealed class UpgradeWithoutHostTests
 {

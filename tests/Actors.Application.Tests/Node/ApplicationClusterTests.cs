@@ -7,7 +7,7 @@ using Akka.Hosting;
 using Akka.Util;
 using Microsoft.Extensions.Logging;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary><c>AddActors</c> on a node and a client node, which have the same code and other settings.</summary>
 [Gate]

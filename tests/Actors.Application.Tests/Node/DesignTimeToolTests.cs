@@ -5,7 +5,7 @@ using Akka.Hosting;
 using Akka.Persistence.Query;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary>Tools that build or start the host only to inspect it.</summary>
 public sealed class DesignTimeToolTests

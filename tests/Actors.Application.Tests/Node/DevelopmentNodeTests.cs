@@ -11,10 +11,10 @@ using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using static Actors.Persistence.Tests.PluginOptionsTests;
+using static Actors.Application.Tests.PluginOptionsTests;
 using AkkaCluster = Akka.Cluster.Cluster;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class DevelopmentNodeTests : IDisposable
 {

@@ -4,7 +4,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Query;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 [Name("write")]
 internal sealed record Write(string Text) : IRequest<string[]>;

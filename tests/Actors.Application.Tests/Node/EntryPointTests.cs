@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using Actors.Edge;
 using Actors.Hosting;
 using Actors.Hosting.Configuration;
-using Actors.Persistence.Tests.Application;
+using Actors.Application.Tests;
 using Actors.TestKit;
 using Actors.Typed;
 using Akka.Cluster.Hosting;
@@ -12,7 +12,7 @@ using Akka.Remote.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests.Composition;
+namespace Actors.Application.Tests.Composition;
 
 /// <summary>What each call that adds a node makes of a host, for each kind of node.</summary>
 [Gate]

@@ -15,7 +15,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary><c>AddReplication(configuration)</c> and <c>AddTestNode</c> beside an application's own <c>AddAkka</c>.</summary>
 [Gate]

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 [Gate]
 public sealed class FirstReadinessTests

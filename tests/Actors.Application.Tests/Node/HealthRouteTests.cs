@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 [Gate]
 public sealed class HealthRouteTests

@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>What an application with its own <c>AddAkka</c> gets without a setting.</summary>
 public sealed class HostedDefaultsTests : IDisposable

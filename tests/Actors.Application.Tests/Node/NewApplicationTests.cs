@@ -20,7 +20,7 @@ using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary><c>AddActors</c> on a development node, and on the node of a test.</summary>
 [Gate]

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Actors.Hosting;
 using Actors.Hosting.Connections;
-using Actors.Persistence.Tests.Application;
+using Actors.Application.Tests;
 using Actors.TestKit;
 using Actors.Timing;
 using Akka.Actor;
@@ -13,7 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 
-namespace Actors.Persistence.Tests.Composition;
+namespace Actors.Application.Tests.Composition;
 
 [Gate]
 public sealed class NodePlanTests

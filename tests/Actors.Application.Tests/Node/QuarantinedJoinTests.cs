@@ -2,7 +2,7 @@ using Actors.Hosting;
 using Akka.Actor;
 using Akka.Remote;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 [Gate]
 public sealed class QuarantinedJoinTests

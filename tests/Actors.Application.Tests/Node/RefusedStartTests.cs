@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 [Gate]
 public sealed class RefusedStartTests : IDisposable

@@ -10,7 +10,7 @@ using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Client nodes in the Akka cluster of a node with a disk. None has seeds for replication.</summary>
 public sealed class SharedClusterTests : IDisposable

@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Actors.Hosting;
-using Actors.Persistence.Tests.Application;
+using Actors.Application.Tests;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
@@ -16,7 +16,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
-namespace Actors.Persistence.Tests.Composition;
+namespace Actors.Application.Tests.Composition;
 
 /// <summary>Starts a host, and describes it as Akka and the application see it.</summary>
 internal sealed class StartRecord

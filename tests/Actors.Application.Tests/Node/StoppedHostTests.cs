@@ -1,4 +1,4 @@
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The end of an application that embeds a node.</summary>
 public sealed class StoppedHostTests : JournalNode

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Akka.Serialization;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>An actor changes the objects that it has just given to a plugin. The plugin's actor takes them only afterwards.</summary>
 public sealed class ChangedStateTests : SqlNode
@@ -12,15 +12,15 @@ public sealed class ChangedStateTests : SqlNode
 
     private static readonly string Settings = $$"""
         akka.actor.serializers.seats = "{{typeof(SeatsSerializer).AssemblyQualifiedName}}"
-        akka.actor.serialization-bindings { "{{typeof(Seats).FullName}}, Actors.Persistence.Tests" = seats }
+        akka.actor.serialization-bindings { "{{typeof(Seats).FullName}}, Actors.Application.Tests" = seats }
         with-mailbox { type = Dispatcher, mailbox-type = "Akka.Dispatch.UnboundedDequeBasedMailbox" }
         akka.persistence.journal {
-          {{Own}}.class = "Actors.Persistence.ReplicatedJournal, Actors.Persistence"
-          {{OwnMailbox}} { class = "Actors.Persistence.ReplicatedJournal, Actors.Persistence", plugin-dispatcher = with-mailbox }
+          {{Own}}.class = "Actors.Persistence.ReplicatedJournal, Actors.Application"
+          {{OwnMailbox}} { class = "Actors.Persistence.ReplicatedJournal, Actors.Application", plugin-dispatcher = with-mailbox }
         }
         akka.persistence.snapshot-store {
-          {{Own}}.class = "Actors.Persistence.ReplicatedSnapshotStore, Actors.Persistence"
-          {{OwnMailbox}} { class = "Actors.Persistence.ReplicatedSnapshotStore, Actors.Persistence", plugin-dispatcher = with-mailbox }
+          {{Own}}.class = "Actors.Persistence.ReplicatedSnapshotStore, Actors.Application"
+          {{OwnMailbox}} { class = "Actors.Persistence.ReplicatedSnapshotStore, Actors.Application", plugin-dispatcher = with-mailbox }
         }
         """;
 

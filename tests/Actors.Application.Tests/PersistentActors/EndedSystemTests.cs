@@ -10,7 +10,7 @@ using Akka.Actor.Dsl;
 using Akka.Persistence.Query;
 using Akka.Streams;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Each call ends with its actor system, and says truly whether it may have been applied.</summary>
 public sealed class EndedSystemTests : JournalNode
@@ -127,7 +127,7 @@ public sealed class EndedSystemTests : JournalNode
             options.AddKeyspace("orders", () => new KeyValueMachine(), keyspace => keyspace with { Shards = 2 });
             options.AddBroadcast("news");
         };
-        More = akka => akka.WithProjectionPart<EventCounter>("counts", Projections.Source.All);
+        More = akka => akka.WithProjectionPart<EventCounter>("counts", Persistence.Projections.Source.All);
         return StartAsync();
     }
 

@@ -3,7 +3,7 @@ using Akka.Pattern;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class FailedWriteTests : JournalNode
 {
@@ -15,7 +15,7 @@ public sealed class FailedWriteTests : JournalNode
         await StartAsync(settings: $$"""
             akka.persistence.journal.replicated {
               event-adapters.failing = "{{typeof(Failing).AssemblyQualifiedName}}"
-              event-adapter-bindings { "{{typeof(Failing).FullName}}, Actors.Persistence.Tests" = failing }
+              event-adapter-bindings { "{{typeof(Failing).FullName}}, Actors.Application.Tests" = failing }
               {{breaker}}
             }
             """);

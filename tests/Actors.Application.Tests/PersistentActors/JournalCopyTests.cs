@@ -3,7 +3,7 @@ using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Import from and export to Akka.Persistence.Sql.</summary>
 public sealed class JournalCopyTests : JournalNode

@@ -5,7 +5,7 @@ using Actors.Persistence.Projections;
 using Akka.Actor;
 using Akka.Persistence;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A listener hears the spans of the whole process, so these tests run alone.</summary>
 [CollectionDefinition(nameof(PersistTraceTests), DisableParallelization = true)]

@@ -4,7 +4,7 @@ using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Persistent actors on one node, set up as an application does it.</summary>
 [Collection(nameof(Node))]

@@ -4,13 +4,13 @@ using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A second plugin id, as an application has it for another tenant.</summary>
 public sealed class PluginIdTests : JournalNode
 {
-    private const string Journal = "class = \"Actors.Persistence.ReplicatedJournal, Actors.Persistence\"";
-    private const string Store = "class = \"Actors.Persistence.ReplicatedSnapshotStore, Actors.Persistence\"";
+    private const string Journal = "class = \"Actors.Persistence.ReplicatedJournal, Actors.Application\"";
+    private const string Store = "class = \"Actors.Persistence.ReplicatedSnapshotStore, Actors.Application\"";
 
     private static readonly JournalPlugins First = JournalPlugins.Replicated;
     private static readonly JournalPlugins Second = new("akka.persistence.journal.b", "akka.persistence.snapshot-store.b");
@@ -111,7 +111,7 @@ public sealed class PluginIdTests : JournalNode
           {{more}}
         }
         {{Second.SnapshotStore}} { {{Store}} }
-        queries-b { class = "Actors.Persistence.ReplicatedReadJournalProvider, Actors.Persistence", write-plugin = {{Second.Journal}} }
+        queries-b { class = "Actors.Persistence.ReplicatedReadJournalProvider, Actors.Application", write-plugin = {{Second.Journal}} }
         """;
 
     private async Task<string> RecoverAsync(JournalPlugins plugins)

@@ -13,7 +13,7 @@ using Akka.Streams;
 using Akka.Streams.Dsl;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The plugins' options, on a test node.</summary>
 public sealed class PluginOptionsTests

@@ -1,4 +1,4 @@
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The journal answers a recovery itself, unless the settings need Akka's way.</summary>
 public sealed class RecoveryTests : JournalNode

@@ -2,7 +2,7 @@ using Actors.Wire;
 using Akka.Actor;
 using CsCheck;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A memory whose wall clock jumps. A failed property prints its seed.</summary>
 public sealed class RequestMemoryClockTests : IDisposable

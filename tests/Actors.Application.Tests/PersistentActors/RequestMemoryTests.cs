@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Akka.Serialization;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class RequestMemoryTests : IAsyncLifetime
 {

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Akka.Serialization;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The plugins store with the serializer that the application has chosen.</summary>
 public sealed class SerializerTests : JournalNode

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Persistence;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 [Collection(nameof(Node))]
 public sealed class WriteReplyTests(Node node)

@@ -5,7 +5,7 @@ using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A database at its limits must neither stall a projection nor make it skip events.</summary>
 public sealed class BusyDatabaseTests : ProjectionNode

@@ -5,7 +5,7 @@ using Actors.Replication.Operations;
 using Akka.Persistence.Query;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The handler of a projection calls a group, and that call fails.</summary>
 public sealed class BusyGroupTests : ProjectionNode

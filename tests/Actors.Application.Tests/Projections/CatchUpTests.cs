@@ -6,7 +6,7 @@ using Actors.Replication.Operations;
 using Actors.Typed;
 using Akka.Persistence.Query;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A new or rebuilt read model answers no query before it has the events that the journal had at its beginning.</summary>
 public sealed class CatchUpTests : ProjectionNode

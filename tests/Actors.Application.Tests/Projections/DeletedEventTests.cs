@@ -7,7 +7,7 @@ using Actors.Replication.Operations;
 using Actors.Typed;
 using Akka.Persistence.Query;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Actors delete events that a projection has not read yet.</summary>
 public sealed class DeletedEventTests : ProjectionNode

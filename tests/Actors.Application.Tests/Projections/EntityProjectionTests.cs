@@ -8,7 +8,7 @@ using Akka.Persistence.Hosting;
 using Akka.Persistence.Query;
 using Microsoft.Data.Sqlite;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 internal sealed record Shelved(string Book, string? Text);
 

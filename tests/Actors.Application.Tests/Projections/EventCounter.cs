@@ -2,7 +2,7 @@ using Actors.Persistence.Projections;
 using Actors.Typed;
 using Akka.Persistence.Query;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Counts events. The empty command asks for their number.</summary>
 internal sealed class EventCounter : StateMachine<string, long>, IProjection<string>

@@ -5,7 +5,7 @@ using Actors.Typed;
 using Akka.Coordination;
 using Akka.Persistence.Query;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class FullDiskProjectionTests : ProjectionNode
 {

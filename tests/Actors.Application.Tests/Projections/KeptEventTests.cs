@@ -1,6 +1,6 @@
 using Actors.Replication.Operations;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class CopiedEventTests() : KeptEventTests(JournalMachine.FifthLevel, removalCommands: 50);
 

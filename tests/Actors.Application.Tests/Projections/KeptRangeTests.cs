@@ -1,7 +1,7 @@
 using Actors.Hosting.Journals;
 using Actors.Replication.Operations;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>From the sixth level on, deleted events stay in their rows for the projections.</summary>
 public sealed class KeptRangeTests

@@ -6,9 +6,9 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using static Actors.Persistence.Tests.PluginOptionsTests;
+using static Actors.Application.Tests.PluginOptionsTests;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A web application with two projections of the same types.</summary>
 public sealed class NamedProjectionTests : IAsyncLifetime

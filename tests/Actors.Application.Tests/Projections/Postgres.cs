@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Npgsql;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A new PostgreSQL server on loopback.</summary>
 internal sealed class Postgres : IDisposable

@@ -4,7 +4,7 @@ using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Replication.Operations;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The base of tests that run a projection named "counts".</summary>
 public abstract class ProjectionNode : JournalNode

@@ -7,7 +7,7 @@ using Akka.Persistence.Query;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Event 3 of the id "a" fails during an outage.</summary>
 public sealed class ProjectionRecoveryTests : ProjectionNode

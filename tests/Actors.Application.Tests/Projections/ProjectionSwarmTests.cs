@@ -1,7 +1,8 @@
 using Actors.Museum;
+using Actors.Swarms;
 using Actors.TestKit;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class ProjectionSwarmTests
 {

@@ -10,7 +10,7 @@ using Akka.Configuration;
 using Akka.Persistence.Query;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class ProjectionTests : ProjectionNode
 {

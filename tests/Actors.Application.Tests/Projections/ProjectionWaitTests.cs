@@ -2,7 +2,7 @@ using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
 using Actors.Typed;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A request waits for its own write, and a new projection begins from now.</summary>
 public sealed class ProjectionWaitTests : ProjectionNode

@@ -4,7 +4,7 @@ using Actors.Replication.Operations;
 using Actors.Typed;
 using Akka.Persistence.Query;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>A state machine with timers, messages and effects is rebuilt.</summary>
 public sealed class RebuildTests : ProjectionNode

@@ -4,11 +4,12 @@ using Actors.Membership;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Projections;
 using Actors.Replication;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Typed;
 using Akka.Persistence.Query;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Three simulated nodes with a journal, a projection, and the reads of fast failover.</summary>
 public sealed class RestTests : IDisposable

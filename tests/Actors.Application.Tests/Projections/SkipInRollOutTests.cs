@@ -7,7 +7,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Query;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary><see cref="OnFailure.Skip"/> with an event that only a newer program can read.</summary>
 public sealed class SkipInRollOutTests

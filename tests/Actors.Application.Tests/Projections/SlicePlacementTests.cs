@@ -4,7 +4,7 @@ using Actors.Replication.Operations;
 using Actors.Typed;
 using Actors.Wire;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The group <c>projections</c> decides when and where a failing slice tries again.</summary>
 public sealed class SlicePlacementTests

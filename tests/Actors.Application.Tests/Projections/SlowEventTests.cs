@@ -3,7 +3,7 @@ using Actors.Replication;
 using Actors.Typed;
 using Akka.Persistence.Query;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class SlowEventTests : ProjectionNode
 {

@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using MySqlConnector;
 using Npgsql;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>Uses the drivers' own exceptions. Those of MySqlConnector and SqlClient have no public constructor.</summary>
 public sealed class TransientFailureTests : ProjectionNode

@@ -1,8 +1,8 @@
 using Actors.Broadcast;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Xunit.Abstractions;
 
-namespace Actors.Persistence.Tests.Application.FrontEnds;
+namespace Actors.Application.Tests.FrontEnds;
 
 /// <summary>What a topic may take of the memory and of the disk.</summary>
 public sealed class TopicBoundsTests(ITestOutputHelper output) : FrontEndTest

@@ -1,6 +1,6 @@
 using Actors.TestKit;
 
-namespace Actors.Persistence.Tests.Application.FrontEnds;
+namespace Actors.Application.Tests.FrontEnds;
 
 [Name("basket-filled")] internal sealed record BasketFilled(List<string> Items);
 

@@ -1,8 +1,8 @@
 using Actors.Broadcast;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Actors.TestKit;
 
-namespace Actors.Persistence.Tests.Application.FrontEnds;
+namespace Actors.Application.Tests.FrontEnds;
 
 /// <summary>Where a loop over a topic begins.</summary>
 [Gate]

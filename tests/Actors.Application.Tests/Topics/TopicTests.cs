@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Actors.Broadcast;
 using Actors.Hosting;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Actors.Prices;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -9,7 +9,7 @@ using Actors.TestKit;
 using Akka.Actor;
 using Akka.Hosting;
 
-namespace Actors.Persistence.Tests.Application.FrontEnds;
+namespace Actors.Application.Tests.FrontEnds;
 
 [Gate]
 public sealed class TopicTests : FrontEndTest

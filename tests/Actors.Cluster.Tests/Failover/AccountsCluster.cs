@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Actors.Swarms;
 using Actors.TestKit;
 
 namespace Actors.Cluster.Tests.Failover;

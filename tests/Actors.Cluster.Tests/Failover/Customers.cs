@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
+using Actors.Swarms;
 using Actors.TestKit;
 
 namespace Actors.Cluster.Tests.Failover;

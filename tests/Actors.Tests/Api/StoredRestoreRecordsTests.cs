@@ -2,6 +2,7 @@ using Actors.Backups;
 using Actors.Clustering;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Tests.TypedTests;
 using Actors.Typed;

@@ -3,6 +3,7 @@ using Actors.Backups;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Tests.BackupTests;
 using Actors.Tests.ClusteringTests;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using Actors.Replication;
 using Actors.Replication.Backlog;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 using Actors.Typed;

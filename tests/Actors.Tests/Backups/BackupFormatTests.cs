@@ -4,6 +4,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Actors.Sharding;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Wire;
 

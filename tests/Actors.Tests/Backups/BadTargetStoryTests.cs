@@ -1,4 +1,5 @@
 using Actors.Backups;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 

@@ -6,6 +6,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 using Actors.Wire;

@@ -3,6 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Sharding;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 

@@ -1,6 +1,7 @@
 using Actors.Backups;
 using Actors.Clustering;
 using Actors.Replication.KeyValue;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 

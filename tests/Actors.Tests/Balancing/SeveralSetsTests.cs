@@ -1,5 +1,6 @@
 using Actors.Balancing;
 using Actors.Membership;
+using Actors.Swarms;
 using Actors.TestKit;
 using CsCheck;
 

@@ -4,6 +4,7 @@ using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
+using Actors.Swarms;
 using Actors.TestKit;
 using Akka.Actor;
 using static Actors.Tests.SimulationTests.TestActors;

@@ -1,5 +1,6 @@
 using Actors.Broadcast;
 using Actors.Membership;
+using Actors.Swarms;
 using Actors.TestKit;
 using Xunit.Abstractions;
 using static Actors.Tests.SimulationTests.TestActors;

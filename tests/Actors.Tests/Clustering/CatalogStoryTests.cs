@@ -6,6 +6,7 @@ using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Sharding;
 using Actors.Storage;
+using Actors.Swarms;
 using Actors.TestKit;
 
 namespace Actors.Tests.ClusteringTests;

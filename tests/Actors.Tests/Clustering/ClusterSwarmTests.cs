@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Swarms;
 using Actors.TestKit;
 
 namespace Actors.Tests.ClusteringTests;

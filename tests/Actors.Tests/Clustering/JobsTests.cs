@@ -1,5 +1,6 @@
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Swarms;
 using Actors.TestKit;
 
 namespace Actors.Tests.ClusteringTests;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Swarms;
 using Actors.TestKit;
 
 namespace Actors.Tests.ClusteringTests;

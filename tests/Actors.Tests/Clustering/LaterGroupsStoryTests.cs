@@ -4,6 +4,7 @@ using Actors.Hosting;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
+using Actors.Swarms;
 using Actors.TestKit;
 using Akka.Configuration;
 

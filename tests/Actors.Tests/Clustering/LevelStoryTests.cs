@@ -2,6 +2,7 @@ using System.Buffers;
 using Actors.Clustering;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Swarms;
 using Actors.TestKit;
 
 namespace Actors.Tests.ClusteringTests;

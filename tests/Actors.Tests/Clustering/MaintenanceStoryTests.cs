@@ -2,6 +2,7 @@ using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Swarms;
 using Actors.TestKit;
 using static Actors.Tests.ClusteringTests.ClusterStory;
 

@@ -2,6 +2,7 @@ using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
+using Actors.Swarms;
 using Actors.TestKit;
 using Akka.Actor;
 

@@ -3,6 +3,7 @@ using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Tests.BackupTests;
 

@@ -4,6 +4,7 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Sharding;
+using Actors.Swarms;
 using Actors.TestKit;
 
 namespace Actors.Tests.ClusteringTests;

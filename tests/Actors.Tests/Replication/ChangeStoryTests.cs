@@ -1,6 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Client;
+using Actors.Swarms;
 using Actors.TestKit;
 
 namespace Actors.Tests.ReplicationTests;

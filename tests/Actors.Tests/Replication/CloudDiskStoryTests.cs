@@ -3,6 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.StateTransfer;
+using Actors.Swarms;
 using Actors.TestKit;
 using static Actors.Tests.SimulationTests.TestActors;
 

@@ -4,6 +4,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
+using Actors.Swarms;
 using Actors.TestKit;
 using static Actors.Tests.SimulationTests.TestActors;
 

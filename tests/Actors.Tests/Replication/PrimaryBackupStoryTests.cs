@@ -4,6 +4,7 @@ using Actors.Replication;
 using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Actors.Storage;
+using Actors.Swarms;
 using Actors.TestKit;
 using Akka.Actor;
 using static Actors.Tests.SimulationTests.TestActors;

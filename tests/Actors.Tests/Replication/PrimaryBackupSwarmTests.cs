@@ -1,5 +1,6 @@
 using System.Globalization;
 using Actors.Membership;
+using Actors.Swarms;
 using Actors.TestKit;
 
 namespace Actors.Tests.ReplicationTests;

@@ -1,6 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
+using Actors.Swarms;
 using Actors.TestKit;
 using static Actors.Tests.SimulationTests.TestActors;
 

@@ -105,7 +105,7 @@ public sealed class ReplicationCodecTests
         new ClockReport(Group, new NodeId("n2"), 5, new(TimeSpan.FromSeconds(6), 7), 8),
         new LossRequest(Group, "akka://there/client", 5, new LogPosition(new Epoch(3), 17)),
         new ModeRequest(Group, "akka://there/client", 5, new ModeChange(Protocol.Chain, Reads: ReadGuard.Any)),
-        new ModeChanged(Group, new ModeRecord(TestKit.ChangeSwarm.Modes[^1], At(2, 9), new GroupRecord(Epoch, new View([Self], []), [Self], [Self], 1, Chain(1, default, "a")[0].Frame))),
+        new ModeChanged(Group, new ModeRecord(Swarms.ChangeSwarm.Modes[^1], At(2, 9), new GroupRecord(Epoch, new View([Self], []), [Self], [Self], 1, Chain(1, default, "a")[0].Frame))),
         new MembersRequest(Group, "akka://there/client", 5, new NodeId("n2"), true),
         new AskChanges(Group, "akka://there/client", 5, "orders/"u8.ToArray(), new EventCursor(41, 2)),
         new AskChanges(Group, "akka://there/client", 5, default, EventCursor.Present),

@@ -1,6 +1,7 @@
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Storage;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 

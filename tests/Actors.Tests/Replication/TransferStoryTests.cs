@@ -2,6 +2,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.StateTransfer;
 using Actors.Storage;
+using Actors.Swarms;
 using Actors.TestKit;
 using static Actors.Tests.SimulationTests.TestActors;
 

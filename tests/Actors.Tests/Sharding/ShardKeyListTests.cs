@@ -2,6 +2,7 @@ using System.Buffers;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Sharding;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Typed;
 using CsCheck;

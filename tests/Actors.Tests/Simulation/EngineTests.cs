@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Actors.Swarms;
 using Actors.TestKit;
 using Akka.Actor;
 using Akka.Configuration;

@@ -1,7 +1,8 @@
 using System.Globalization;
+using Actors.Swarms;
 using Actors.TestKit;
 using CsCheck;
-using Op = Actors.TestKit.KeyValueOperation;
+using Op = Actors.Swarms.KeyValueOperation;
 
 namespace Actors.Tests.SimulationTests;
 

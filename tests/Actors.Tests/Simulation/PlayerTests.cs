@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Xml.Linq;
+using Actors.Swarms;
 using Actors.TestKit;
 
 namespace Actors.Tests.SimulationTests;

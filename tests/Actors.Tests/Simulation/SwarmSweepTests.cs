@@ -1,3 +1,4 @@
+using Actors.Swarms;
 using Actors.TestKit;
 using Akka.Actor;
 

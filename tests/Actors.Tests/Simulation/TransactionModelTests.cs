@@ -1,7 +1,8 @@
 using Actors.Replication.KeyValue;
+using Actors.Swarms;
 using Actors.TestKit;
-using static Actors.TestKit.TransactionModel;
-using KeyValueResult = Actors.TestKit.KeyValueResult;
+using static Actors.Swarms.TransactionModel;
+using KeyValueResult = Actors.Swarms.KeyValueResult;
 
 namespace Actors.Tests.SimulationTests;
 

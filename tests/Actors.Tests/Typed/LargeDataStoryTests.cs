@@ -3,6 +3,7 @@ using System.Text;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Tests.BackupTests;
 using Actors.Tests.ClusteringTests;

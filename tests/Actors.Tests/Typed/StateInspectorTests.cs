@@ -3,6 +3,7 @@ using System.Text;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Typed;
 using Actors.Typed.Messaging;

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Actors.Replication;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Typed;
 using Akka.Event;

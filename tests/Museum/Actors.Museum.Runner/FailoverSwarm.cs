@@ -1,5 +1,6 @@
 using Actors.Membership;
 using Actors.Persistence.Failover;
+using Actors.Swarms;
 using Actors.TestKit;
 
 namespace Actors.Museum;

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Actors.Edge.Simulation;
 using Actors.Museum;
+using Actors.Swarms;
 using Actors.TestKit;
 
 // The part of the museum that is built with the mistakes. It reads one job from each line, and answers with one line.

@@ -5,6 +5,7 @@ using Actors.Persistence;
 using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Typed;
 using Akka.Persistence.Query;

@@ -4,6 +4,7 @@ using Actors.Membership;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Actors.Replication;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Wire;
 using Akka.Cluster;

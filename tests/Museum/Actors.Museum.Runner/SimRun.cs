@@ -3,6 +3,7 @@ using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Actors.Persistence.Failover;
 using Actors.Replication;
+using Actors.Swarms;
 using Actors.TestKit;
 using Akka.Cluster;
 

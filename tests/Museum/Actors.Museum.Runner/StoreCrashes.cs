@@ -1,4 +1,5 @@
 using Actors.Storage;
+using Actors.Swarms;
 using Actors.TestKit;
 using Actors.Tests.StorageTests;
 

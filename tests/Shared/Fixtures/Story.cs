@@ -5,6 +5,7 @@ using Actors.Replication;
 using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
+using Actors.Swarms;
 using Actors.TestKit;
 using Akka.Actor;
 

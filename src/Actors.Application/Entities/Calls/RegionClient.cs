@@ -7,7 +7,7 @@ using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
-using Actors.Projections;
+using Actors.Persistence.Projections;
 using Actors.ThinClients;
 using Actors.Timing;
 using Actors.Typed;

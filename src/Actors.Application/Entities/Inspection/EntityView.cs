@@ -6,7 +6,7 @@ using Actors.Hosting.Journals;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
-using Actors.Projections;
+using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.Operations;

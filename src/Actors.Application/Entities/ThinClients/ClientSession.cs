@@ -9,7 +9,7 @@ using Actors.Hosting.Connections;
 using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
-using Actors.Projections;
+using Actors.Persistence.Projections;
 using Actors.Wire;
 using Akka.Actor;
 using Akka.Cluster.Sharding;

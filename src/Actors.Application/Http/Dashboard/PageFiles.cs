@@ -10,7 +10,7 @@ namespace Actors.Hosting.Http.Page;
 /// </summary>
 internal sealed class PageFiles(UpCluster? up = null)
 {
-    private const string Folder = "Actors.Hosting.Http.Page.";
+    private const string Folder = "Dashboard.";
 
     private static readonly FrozenDictionary<string, byte[]> Files = Assembly.GetExecutingAssembly().GetManifestResourceNames()
         .Where(name => name.StartsWith(Folder, StringComparison.Ordinal)).ToFrozenDictionary(name => name[Folder.Length..], Read);

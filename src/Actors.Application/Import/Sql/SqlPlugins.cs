@@ -36,7 +36,7 @@ internal static class SqlPlugins
     public static Config Redirection(Config config, ImportPlan plan)
     {
         var ((journal, store), replicated) = (plan.Options.Source, JournalPlugins.Replicated);
-        var provider = $"{typeof(ReplicatedReadJournalProvider).FullName}, Actors.Persistence";
+        var provider = $"{typeof(ReplicatedReadJournalProvider).FullName}, Actors.Application";
         string[] lines =
         [
             .. Redirect(journal, replicated.Journal),

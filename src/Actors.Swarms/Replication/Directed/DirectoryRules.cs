@@ -5,7 +5,7 @@ using Actors.GroupDirectory;
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Checks each change of a group's record against the rules in <c>src/Actors/GroupDirectory/README.md</c>.</summary>
 /// <remarks>

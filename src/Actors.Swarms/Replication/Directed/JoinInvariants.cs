@@ -4,7 +4,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// Checks that a log stays complete from view to view: what a replica has when it joins, what it removes, and what it reads.

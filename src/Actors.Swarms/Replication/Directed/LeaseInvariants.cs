@@ -1,7 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// Checks both sides of a chain's leases, each by the node's own clock: the reader has a lease, and the next tail waits for its end.

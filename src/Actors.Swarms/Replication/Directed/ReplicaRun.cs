@@ -1,7 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>What one actor of a replica has been told and has written, from its start to its end.</summary>
 internal sealed class ReplicaRun(Life life, LogOnDisk disk)

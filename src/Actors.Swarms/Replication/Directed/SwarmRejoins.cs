@@ -2,7 +2,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The last part of a run with views from the directory: members are left out while writes are under way, and come back.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
 using Actors.Replication;
 using Actors.Storage;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Lets a state machine apply a command after that of <paramref name="inner"/>, without an effect on its state.</summary>
 internal sealed class TrialContext(ApplyContext inner) : ApplyContext, IStateSpace

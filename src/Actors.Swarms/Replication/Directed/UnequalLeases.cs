@@ -1,6 +1,6 @@
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>Gives the members of a chain different lease times, as in a rolling change.</summary>
 internal static class UnequalLeases

@@ -1,7 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The views of a group, as the directory has decided on them.</summary>
 internal sealed class ViewHistory

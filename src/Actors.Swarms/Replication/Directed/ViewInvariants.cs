@@ -4,7 +4,7 @@ using Actors.Replication;
 using Actors.Storage;
 using Akka.Event;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>
 /// Checks that replicas act only in the view that the directory has given them, as <c>docs/internals/replication.md</c> describes.

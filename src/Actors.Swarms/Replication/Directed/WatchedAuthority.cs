@@ -1,7 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>A node's client of the directory. It shows each request to the invariants at the moment when it is made.</summary>
 internal sealed class WatchedAuthority(IViewAuthority inner, ViewInvariants invariants) : IViewAuthority

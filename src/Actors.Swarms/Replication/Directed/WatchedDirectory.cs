@@ -2,7 +2,7 @@ using System.Buffers;
 using Actors.GroupDirectory;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Swarms;
 
 /// <summary>The shipped directory with an observer.</summary>
 /// <param name="observer">Gets every answer and the request that led to it. After a crash it gets those again that are applied

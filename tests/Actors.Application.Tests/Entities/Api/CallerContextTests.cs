@@ -8,7 +8,7 @@ using CsCheck;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.TestHost;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>Who has asked, and the services and the cancellation of one handler.</summary>
 public sealed class CallerContextTests : NotebookTest

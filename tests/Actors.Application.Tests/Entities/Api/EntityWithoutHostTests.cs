@@ -2,7 +2,7 @@ using Actors.Replication;
 using Akka.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 public sealed class EntityWithoutHostTests
 {

@@ -1,4 +1,4 @@
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 /// <summary>The times of the repetitions, in virtual milliseconds.</summary>
 public sealed class AskRepeaterTests : IDisposable

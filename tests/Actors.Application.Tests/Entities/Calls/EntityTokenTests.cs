@@ -10,7 +10,7 @@ using Akka.Actor;
 using Akka.Cluster.Sharding;
 using CsCheck;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>A request is repeated with its token by another release of the application.</summary>
 public sealed class EntityTokenTests : NotebookTest

@@ -6,7 +6,7 @@ using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>The ask of a handler counts once, in whichever way the handler runs again.</summary>
 [Gate]

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Actor.Dsl;
 using AkkaCluster = Akka.Cluster.Cluster;
 
-namespace Actors.Persistence.Tests;
+namespace Actors.Application.Tests;
 
 public sealed class RepeatingAskTests
 {

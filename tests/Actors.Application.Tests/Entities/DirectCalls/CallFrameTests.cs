@@ -2,7 +2,7 @@ using Actors.Calls;
 using Actors.Wire;
 using CsCheck;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 public sealed class CallFrameTests
 {

@@ -12,7 +12,7 @@ using Akka.Remote.Transport;
 using Google.Protobuf;
 using Activity = System.Diagnostics.Activity;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary>A node calls entities on a client node, over real connections.</summary>
 [Gate]

@@ -3,13 +3,13 @@ using Actors.Calls;
 using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Persistence.EntityStore;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
 using Xunit.Abstractions;
 
-namespace Actors.Persistence.Tests.Application.Calls;
+namespace Actors.Application.Tests.Calls;
 
 /// <summary>Asks that pass idle mailboxes, from a member that runs the entity and from one that does not.</summary>
 [Gate]

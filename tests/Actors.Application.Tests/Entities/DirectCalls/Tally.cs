@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Persistence;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 [Name("tally-count")]
 internal sealed record Counted(int Number, bool IsAsked = true, string Padding = "") : IRequest<int>;

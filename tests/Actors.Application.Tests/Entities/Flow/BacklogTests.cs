@@ -1,6 +1,6 @@
 using Actors.Flow;
 
-namespace Actors.Persistence.Tests.Application.Flow;
+namespace Actors.Application.Tests.Flow;
 
 /// <summary>A queue that serves a call in 10 ms, in virtual time.</summary>
 [Gate]

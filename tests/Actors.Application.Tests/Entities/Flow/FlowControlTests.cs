@@ -1,7 +1,7 @@
 using Actors.Calls;
 using Actors.Flow;
 
-namespace Actors.Persistence.Tests.Application.Flow;
+namespace Actors.Application.Tests.Flow;
 
 /// <summary>One connection in virtual time. The test holds the lock, so only it lets waiting calls pass.</summary>
 [Gate]

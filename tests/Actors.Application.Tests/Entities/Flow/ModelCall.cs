@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace Actors.Persistence.Tests.Application.Flow;
+namespace Actors.Application.Tests.Flow;
 
 /// <summary>A call in virtual time.</summary>
 internal sealed class ModelCall(VirtualTimer time, long number, double seconds = 10) : MinimalActorRef, IOpenCall

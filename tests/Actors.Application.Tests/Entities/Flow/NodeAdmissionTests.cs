@@ -1,6 +1,6 @@
 using Actors.Flow;
 
-namespace Actors.Persistence.Tests.Application.Flow;
+namespace Actors.Application.Tests.Flow;
 
 public sealed class NodeAdmissionTests : IDisposable
 {

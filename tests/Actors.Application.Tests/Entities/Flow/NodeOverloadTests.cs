@@ -2,7 +2,7 @@ using Actors.EntityRuntime;
 using Actors.Flow;
 using Akka.Actor;
 
-namespace Actors.Persistence.Tests.Application.Flow;
+namespace Actors.Application.Tests.Flow;
 
 /// <summary>What a process does when it has too much work of its own.</summary>
 [Gate]

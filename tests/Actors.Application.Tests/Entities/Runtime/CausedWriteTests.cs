@@ -5,7 +5,7 @@ using Actors.Typed;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.TestHost;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>A web request hears "not-applied" only if none of its calls may count.</summary>
 [Gate]

@@ -2,7 +2,7 @@ using Actors.Replication.Operations;
 using Akka.Cluster.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>Entities on client nodes, whose journal is on a node that knows nothing of them.</summary>
 [Gate]

@@ -1,6 +1,6 @@
 using Akka.Configuration;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>Mistakes in the class of an entity show at the start, or at the call.</summary>
 [Gate]

@@ -1,7 +1,7 @@
 using Actors.Replication.Operations;
 using Akka.Actor;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>Many kinds of state and handler, on a node with the checks of tests and on one without.</summary>
 [Gate]

@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 [Gate]
 public sealed class EntityRequestTests : NotebookTest

@@ -3,7 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Xunit.Abstractions;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 public sealed class EntityScaleTests(ITestOutputHelper output) : NotebookTest
 {

@@ -6,7 +6,7 @@ using Actors.Replication;
 using Akka.Persistence.Query;
 using Activity = System.Diagnostics.Activity;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 [Gate]
 public sealed class EntityTelemetryTests : NotebookTest

@@ -10,7 +10,7 @@ using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>Steps such as <c>record a; send bob record b, reject</c>. Commas divide the steps of an inner script.</summary>
 [Name("script")] internal sealed record Script(string Steps = "") : IRequest<Notes>;

@@ -12,7 +12,7 @@ using Akka.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>A test with one host at a time, whose store outlives it.</summary>
 public abstract class NotebookTest : IAsyncLifetime

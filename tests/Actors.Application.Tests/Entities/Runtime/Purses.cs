@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 using Actors.Replication;
 using Actors.Typed;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>Without any time, it only reads.</summary>
 [Name("purse-pay-in")] internal sealed record PayIn(long Cents, int Times = 1, bool IsRefused = false) : IRequest<long>;

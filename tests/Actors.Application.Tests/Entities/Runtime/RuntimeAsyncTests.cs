@@ -1,8 +1,8 @@
 using System.Reflection;
-using Actors.Persistence.Tests.Application.Contracts;
+using Actors.Application.Tests.Contracts;
 using Akka.Configuration;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>An application may turn on runtime async, with which the compiler makes no state machines.</summary>
 [Gate]

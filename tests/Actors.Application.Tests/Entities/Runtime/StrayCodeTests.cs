@@ -2,7 +2,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>Code that a handler does not await ends no process, and loses nothing in silence.</summary>
 [Gate]

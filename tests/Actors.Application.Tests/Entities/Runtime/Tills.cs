@@ -2,7 +2,7 @@ using Actors.Typed;
 using Akka.Actor;
 using Akka.Persistence;
 
-namespace Actors.Persistence.Tests.Application.Unions;
+namespace Actors.Application.Tests.Unions;
 
 public union TillState(Shut, Trading);
 

@@ -1,8 +1,8 @@
 using System.Runtime.Serialization;
 using System.Text;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 
-namespace Actors.Persistence.Tests.Application.Unions;
+namespace Actors.Application.Tests.Unions;
 
 /// <summary>A union that is an event, a state, a message, an effect or a reply travels and is stored as its case.</summary>
 public sealed class UnionEntityTests : NotebookTest

@@ -1,9 +1,9 @@
-using Actors.Persistence.Tests.Application.Contracts;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Contracts;
+using Actors.Application.Tests.Durable;
 using Akka.Configuration;
 using Microsoft.Extensions.Hosting;
 
-namespace Actors.Persistence.Tests.Application.Unions;
+namespace Actors.Application.Tests.Unions;
 
 /// <summary>The compiler or the start names each mistake with a union or a closed class.</summary>
 [Gate]

@@ -7,7 +7,7 @@ using Akka.Persistence.Query;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary>What follows a failed request: repetitions, the log, the next request and a projection that has asked.</summary>
 [Gate]

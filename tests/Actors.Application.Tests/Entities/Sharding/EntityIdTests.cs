@@ -8,7 +8,7 @@ using CsCheck;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary>Ids come from URLs, so none may harm a shard.</summary>
 public sealed class EntityIdTests

@@ -1,11 +1,11 @@
 using Actors.Persistence.Projections;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Actors.TestKit;
 using Akka.Actor;
 using Akka.Persistence.Query;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary>The constructor of an entity throws for a while, because one of its services is away.</summary>
 [Gate]

@@ -7,7 +7,7 @@ using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
 using Akka.Persistence;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary>An entity finishes its commands before a hand-off or a passivation stops it.</summary>
 public sealed class GracefulStopTests

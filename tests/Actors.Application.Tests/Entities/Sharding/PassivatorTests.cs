@@ -1,4 +1,4 @@
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary>In virtual time.</summary>
 [Gate]

@@ -5,7 +5,7 @@ using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Persistence;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary>Asks a <see cref="Probe"/> for one kind of reply or failure.</summary>
 /// <param name="Other">The id of a further probe. In a cluster, it is on another node.</param>

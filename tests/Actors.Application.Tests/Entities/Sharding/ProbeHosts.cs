@@ -2,7 +2,7 @@ using Actors.TestKit;
 using Akka.Cluster;
 using Akka.Hosting;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary>One application as a test node, as a development node, and as a cluster of a node and a client node.</summary>
 public sealed class ProbeHosts : IAsyncLifetime

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using Actors.Replication.Operations;
 using Akka.Actor;
 
-namespace Actors.Persistence.Tests.Application;
+namespace Actors.Application.Tests;
 
 /// <summary>A single node is the oracle of a cluster: each kind of request has the same result there, or the single node warns.</summary>
 [Gate]
@@ -11,7 +11,7 @@ public sealed class SingleNodeOracleTests(ProbeHosts hosts) : IClassFixture<Prob
     private const string Failed = "EntityFailedException: Probe 'ID' could not answer";
     private const string Threw = $"{Failed} Try: its handler threw SeatTakenException: the seat is taken";
     private const string SeatTaken = "FailureReplyException (SeatTakenException): the seat is taken";
-    private const string NoName = "Actors.Persistence.Tests.Application.Unnamed has no declared name";
+    private const string NoName = "Actors.Application.Tests.Unnamed has no declared name";
 
     [Theory]
     [InlineData("null", "null")]
@@ -115,7 +115,7 @@ public sealed class SingleNodeOracleTests(ProbeHosts hosts) : IClassFixture<Prob
 
     [Theory]
     [InlineData("tell: unnamed", $"is dropped, as it would be between nodes: {NoName}")]
-    [InlineData("tell: exception of the application", "without its Actors.Persistence.Tests.Application.SeatTakenException")]
+    [InlineData("tell: exception of the application", "without its Actors.Application.Tests.SeatTakenException")]
     public async Task A_single_node_warns_of_a_reply_to_an_entity_that_would_not_arrive(string kind, string warning)
     {
         foreach (var app in (DiaryApp[])[hosts.TestNode, hosts.Development])

@@ -3,7 +3,7 @@ using Actors.EntityRuntime;
 using Actors.Persistence.EntityStore;
 using Actors.Replication.Operations;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>A class that is careless with its state gets the right answers, or a failure with the fix.</summary>
 [Gate]

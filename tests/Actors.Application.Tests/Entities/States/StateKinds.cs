@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 using Actors.Replication;
 using Actors.Typed;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 internal enum Ending { Reply, Refusal, Exception }
 

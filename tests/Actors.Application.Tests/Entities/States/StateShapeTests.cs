@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Actors.EntityRuntime;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 public sealed class StateShapeTests
 {

@@ -12,7 +12,7 @@ using Akka.Streams.Dsl;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.TestHost;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>What <c>Erase</c> removes, and what must go on working.</summary>
 [Gate]

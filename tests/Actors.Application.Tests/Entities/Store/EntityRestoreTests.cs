@@ -4,7 +4,7 @@ using Actors.Replication;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>The rows of entities in backups and purges, on a node with a disk and two journal groups.</summary>
 [Gate]

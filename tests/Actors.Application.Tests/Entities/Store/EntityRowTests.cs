@@ -7,7 +7,7 @@ using Actors.Wire;
 using CsCheck;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>The commits of entities, applied to the journal's state machine.</summary>
 public sealed class EntityRowTests

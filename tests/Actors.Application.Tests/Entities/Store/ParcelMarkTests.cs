@@ -5,7 +5,7 @@ using Actors.Replication.Operations;
 using Actors.Wire;
 using CsCheck;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>The marks of parcels, applied to the journal's state machine.</summary>
 public sealed class ParcelMarkTests

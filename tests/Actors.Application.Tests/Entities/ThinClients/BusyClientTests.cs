@@ -4,12 +4,12 @@ using Actors.Flow;
 using Actors.Hosting;
 using Actors.Hosting.Clients;
 using Actors.Hosting.Connections;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Actors.ThinClients;
 using Akka.Actor;
 using Akka.Hosting;
 
-namespace Actors.Persistence.Tests.Application.FrontEnds;
+namespace Actors.Application.Tests.FrontEnds;
 
 [Name("absent")] internal interface IAbsent;
 

@@ -2,13 +2,13 @@ using System.Net;
 using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Node;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Akka.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Actors.Persistence.Tests.Application.FrontEnds;
+namespace Actors.Application.Tests.FrontEnds;
 
 [Gate]
 public sealed class ClientCertificateTests : FrontEndTest

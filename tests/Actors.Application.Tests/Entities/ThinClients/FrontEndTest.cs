@@ -1,7 +1,7 @@
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Actors.Persistence.Tests.Application.FrontEnds;
+namespace Actors.Application.Tests.FrontEnds;
 
 [Name("books")] internal interface IBook;
 [Name("tallies")] internal interface ITally;

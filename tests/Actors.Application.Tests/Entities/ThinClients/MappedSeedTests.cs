@@ -1,8 +1,8 @@
 using System.Net;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Akka.Hosting;
 
-namespace Actors.Persistence.Tests.Application.FrontEnds;
+namespace Actors.Application.Tests.FrontEnds;
 
 [Gate]
 public sealed class MappedSeedTests : FrontEndTest

@@ -1,11 +1,11 @@
 using Actors.Hosting;
 using Actors.Persistence.Projections;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Durable;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Typed;
 
-namespace Actors.Persistence.Tests.Application.FrontEnds;
+namespace Actors.Application.Tests.FrontEnds;
 
 /// <summary>A thin client uses projections that its own program does not have.</summary>
 [Gate]

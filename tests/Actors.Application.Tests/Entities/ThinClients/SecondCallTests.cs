@@ -2,7 +2,7 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.Hosting;
 
-namespace Actors.Persistence.Tests.Application.FrontEnds;
+namespace Actors.Application.Tests.FrontEnds;
 
 public sealed class SecondCallTests
 {

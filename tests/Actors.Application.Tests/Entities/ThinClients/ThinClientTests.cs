@@ -1,15 +1,15 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Actors.Calls;
-using Actors.Persistence.Tests.Application.Contracts;
-using Actors.Persistence.Tests.Application.Durable;
+using Actors.Application.Tests.Contracts;
+using Actors.Application.Tests.Durable;
 using Actors.Replication.Operations;
 using Actors.ThinClients;
 using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Actors.Persistence.Tests.Application.FrontEnds;
+namespace Actors.Application.Tests.FrontEnds;
 
 [Gate]
 public sealed class ThinClientTests : FrontEndTest

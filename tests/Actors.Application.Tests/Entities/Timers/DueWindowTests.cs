@@ -1,6 +1,6 @@
 using Actors.EntityRuntime;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 public sealed class DueWindowTests
 {

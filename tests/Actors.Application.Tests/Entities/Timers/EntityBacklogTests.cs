@@ -6,7 +6,7 @@ using Actors.Typed;
 using Akka.Persistence.Query;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>The messages, timers and effects of entities.</summary>
 [Gate]

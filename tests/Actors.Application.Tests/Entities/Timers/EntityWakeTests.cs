@@ -2,7 +2,7 @@ using Actors.Hosting;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>New work beside a backlog of handlers that do not end.</summary>
 public sealed class EntityWakeTests : NotebookTest

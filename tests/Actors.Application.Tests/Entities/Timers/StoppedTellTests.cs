@@ -1,4 +1,4 @@
-namespace Actors.Persistence.Tests.Application.Durable;
+namespace Actors.Application.Tests.Durable;
 
 /// <summary>A node stops gracefully while an entity has far more <c>Tell</c>s than it can handle in time.</summary>
 [Gate]

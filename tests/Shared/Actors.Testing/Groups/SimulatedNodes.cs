@@ -2,6 +2,7 @@ using Actors.GroupDirectory;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Client;
+using Actors.Swarms;
 using Actors.TestKit;
 using Akka.Actor;
 

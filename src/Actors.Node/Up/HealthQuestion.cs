@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Actors.Node.Up;
 
 /// <summary>Asks a process that may still be starting.</summary>
-internal static class HealthRoute
+internal static class HealthQuestion
 {
     /// <summary>The status of the answer. Null when none comes.</summary>
     public static async Task<HttpStatusCode?> AskAsync(HttpClient http, string url)

@@ -38,6 +38,10 @@ internal static class ReplicationHealth
         if (troubles.Count > 0 && root?.Condition.Length > 0)
             troubles.Add(HealthCheckResult.Degraded(root.Condition));
         extension.NewGroups.WasReady |= troubles.Count == 0 && statuses.Count > 0;
+
+        // The node stays ready, because the fix needs a roll-out.
+        var diverged = Examination.Divergences(statuses.SelectMany(answers => answers));
+        troubles.AddRange(diverged.Select(trouble => NewGroups.Degraded(trouble.Line)));
         var lines = string.Join("; ", troubles.Select(result => result.Description));
         return troubles.Count == 0 ? HealthCheckResult.Healthy()
             : areNew ? NewGroups.Degraded(lines)

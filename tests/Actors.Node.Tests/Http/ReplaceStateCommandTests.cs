@@ -1,9 +1,12 @@
 using Actors.Clustering;
+using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Tests.NodeTests;
 using Actors.Typed;
+using Akka.Actor;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Tests.HttpHostingTests;
 
@@ -22,6 +25,8 @@ public sealed class ReplaceStateCommandTests
             () => n1.Service<IClusterAdmin>().StatusAsync("refunds"),
             replicas => replicas.Count(replica => replica.Level == GroupLevel.Newest) >= 3);
         await GroupOf("refunds").SubmitAsync(1);
+        await UntilHealthAsync(HealthStatus.Degraded, "group refunds has diverged");
+        await Task.WhenAll(nodes.Select(node => node.ReadyAsync("/ops")));
         var at = n1.Url + "/ops";
         var file = n1.FileOf("old.backup");
 
@@ -36,10 +41,15 @@ public sealed class ReplaceStateCommandTests
         var done = await RunAsync("n3", "--yes", "--save", file);
         Assert.Contains("n3 has the state of n2; 3 replicas agree", done.Error, StringComparison.Ordinal);
         Assert.Equal(0, done.ExitCode);
+        await UntilHealthAsync(HealthStatus.Healthy, "");
 
         await WebNode.RunAsync("restore", file, "--group", "copy", "--at", at);
         await WebNode.RunAsync("verify", "--all", "--at", at);
         Assert.Equal((10, 11), (await GroupOf("refunds").SubmitAsync(0), await GroupOf("copy").SubmitAsync(0)));
+
+        Task UntilHealthAsync(HealthStatus status, string line) => new Poller(TimeSpan.FromMinutes(1), intervalMs: 50).UntilAsync(
+            () => Task.WhenAll(nodes.Select(node => ReplicationHealth.Ready(node.Service<ActorSystem>()))),
+            all => all.All(health => health.Status == status && $"{health.Description}".Contains(line, StringComparison.Ordinal)));
 
         TypedGroup<int, long> GroupOf(string name) => new(n1.Service<IReplication>().Group(new GroupId(name)));
 

@@ -67,7 +67,7 @@ internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Deco
             group.StatusAsync(ILocalGroups.StatusTimeout, asksAll: only is not null || group.Id == ReservedGroups.Root);
     }
 
-    private static IEnumerable<Trouble> Divergences(IEnumerable<ReplicaStatus> replicas) =>
+    public static IEnumerable<Trouble> Divergences(IEnumerable<ReplicaStatus> replicas) =>
         from replica in replicas
         where replica.Divergence.Length > 0
         group replica.Divergence by replica.Group into lines

@@ -16,8 +16,8 @@ public sealed class NamedTypeOptions
 
     /// <summary>True when a possible loss is refused like a certain one, and at the start if the types show it.</summary>
     /// <remarks>
-    /// Examples are a private field that is not read back, a set that returns as a list, and an attribute of Newtonsoft.Json. Without this
-    /// option, they warn. <c>AddActors</c> and <c>AddReplication</c> turn it on.
+    /// Examples are a private field or a comparer that is not read back, a set that returns as a list, and an attribute of
+    /// Newtonsoft.Json. Without this option, they warn. <c>AddActors</c> and <c>AddReplication</c> turn it on.
     /// </remarks>
     public bool Strict { get; set; }
 

@@ -19,6 +19,9 @@ internal sealed class ContractGate
 
     public Task Opened => _opened.Task;
 
+    /// <summary>Set before the gate opens. Null in a process without a history of releases.</summary>
+    public ILaterMembers? LaterMembers { get; set; }
+
     public void Open()
     {
         _opened.TrySetResult();
@@ -42,6 +45,13 @@ internal sealed class ContractGate
             _waiting.Clear();
         }
     }
+}
+
+/// <summary>Knows what later releases have added to the types of this one.</summary>
+internal interface ILaterMembers
+{
+    /// <summary>Null unless this program would ignore a part of the JSON that a later release reads.</summary>
+    string? WhyPartial(Type type, ReadOnlySpan<byte> json);
 }
 
 /// <summary>Marks a state machine whose replicas wait for the <see cref="ContractGate"/>.</summary>

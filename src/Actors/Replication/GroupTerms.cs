@@ -78,6 +78,7 @@ internal static class GroupLevel
     public const int Increments = 6;
     public const int Regions = 7;
     public const int EqualKeys = 8;
+    public const int KeptChanges = 8;
     public const int OnlyHandlers = 8;
 
     /// <summary>The highest level of <see cref="ReleaseVersions.OldestPeer"/>. So every node knows it.</summary>

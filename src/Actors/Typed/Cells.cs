@@ -80,7 +80,7 @@ internal class Cells
     public byte[]? Get(byte[] key) => _call.State.Get(Full(key));
 
     /// <summary>Returns true when the key is new.</summary>
-    public bool Put(byte[] key, byte[] value)
+    public virtual bool Put(byte[] key, byte[] value)
     {
         using var access = Enter();
         var isNew = Get(key) is null;
@@ -91,7 +91,7 @@ internal class Cells
     }
 
     /// <summary>Returns true when the key was there.</summary>
-    public bool Remove(byte[] key)
+    public virtual bool Remove(byte[] key)
     {
         using var access = Enter();
         if (Get(key) is null)
@@ -101,7 +101,7 @@ internal class Cells
         return true;
     }
 
-    public void Clear()
+    public virtual void Clear()
     {
         using var access = Enter();
         _call.Context.State.DeleteRange(Full([]), [.. _prefix, Item + 1]);
@@ -114,5 +114,5 @@ internal class Cells
     public IEnumerable<(byte[] Key, byte[] Value)> From(byte[] key) =>
         _call.State.Scan(Full(key), [.. _prefix, Item + 1]).Select(pair => (pair.Key[(_prefix.Length + 1)..], pair.Value));
 
-    private byte[] Full(byte[] key) => [.. _prefix, Item, .. key];
+    protected byte[] Full(byte[] key) => [.. _prefix, Item, .. key];
 }

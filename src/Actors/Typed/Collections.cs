@@ -17,7 +17,7 @@ public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TV
     public IEnumerable<TKey> Keys => _cells.All().Select(item => _cells.DecodeKey<TKey>(item.Key));
 
     /// <inheritdoc/>
-    public IEnumerable<TValue> Values => _cells.All().Select(item => _cells.DecodeValue<TValue>(item.Value));
+    public IEnumerable<TValue> Values => _cells.All().Select(item => _cells.DecodeValue<TValue>(item.Key, item.Value));
 
     /// <summary>Reads or stores the value of a key.</summary>
     /// <exception cref="KeyNotFoundException">The key that is read is missing.</exception>
@@ -26,7 +26,7 @@ public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TV
         get => TryGetValue(key, out var value) || _cells.IsLate
             ? value!
             : throw new KeyNotFoundException($"the dictionary has no key '{key}'");
-        set => _cells.Put(_cells.EncodeStoredKey(key), _cells.EncodeValue(value));
+        set => _cells.PutValue(_cells.EncodeStoredKey(key), value);
     }
 
     /// <inheritdoc/>
@@ -35,8 +35,9 @@ public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TV
     /// <inheritdoc/>
     public bool TryGetValue(TKey key, [MaybeNullWhen(false)] out TValue value)
     {
-        var bytes = _cells.Get(_cells.EncodeKey(key));
-        value = bytes is null ? default : _cells.DecodeValue<TValue>(bytes);
+        var stored = _cells.EncodeKey(key);
+        var bytes = _cells.Get(stored);
+        value = bytes is null ? default : _cells.DecodeValue<TValue>(stored, bytes);
         return bytes is not null;
     }
 
@@ -44,7 +45,7 @@ public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TV
     public bool TryAdd(TKey key, TValue value)
     {
         using var access = _cells.Enter();
-        return !ContainsKey(key) && _cells.Put(_cells.EncodeStoredKey(key), _cells.EncodeValue(value));
+        return !ContainsKey(key) && _cells.PutValue(_cells.EncodeStoredKey(key), value);
     }
 
     /// <summary>Removes a key. Returns false when it was missing.</summary>
@@ -68,7 +69,7 @@ public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TV
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
     private KeyValuePair<TKey, TValue> Decode((byte[] Key, byte[] Value) item) =>
-        new(_cells.DecodeKey<TKey>(item.Key), _cells.DecodeValue<TValue>(item.Value));
+        new(_cells.DecodeKey<TKey>(item.Key), _cells.DecodeValue<TValue>(item.Key, item.Value));
 }
 
 /// <summary>A set in the replicated state. Items are ordered by their encoded bytes.</summary>
@@ -120,15 +121,15 @@ public sealed class StateList<T> : IReadOnlyList<T>
     /// <exception cref="ArgumentOutOfRangeException">The list has no such index.</exception>
     public T this[int index]
     {
-        get => _cells.DecodeValue<T>(_cells.Get(KeyOf(index)));
-        set => _cells.Put(KeyOf(index), _cells.EncodeValue(value));
+        get => _cells.DecodeValue<T>(Cells.BytesOf(index), _cells.Get(KeyOf(index)));
+        set => _cells.PutValue(KeyOf(index), value);
     }
 
     /// <summary>Adds an item at the end.</summary>
     public void Add(T item)
     {
         using var access = _cells.Enter();
-        _cells.Put(Cells.BytesOf(Count), _cells.EncodeValue(item));
+        _cells.PutValue(Cells.BytesOf(Count), item);
     }
 
     /// <summary>Removes an item. All later items are written again.</summary>
@@ -149,11 +150,11 @@ public sealed class StateList<T> : IReadOnlyList<T>
     public IEnumerable<T> From(int index)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(index);
-        return _cells.From(Cells.BytesOf(index)).Select(item => _cells.DecodeValue<T>(item.Value));
+        return _cells.From(Cells.BytesOf(index)).Select(item => _cells.DecodeValue<T>(item.Key, item.Value));
     }
 
     /// <inheritdoc/>
-    public IEnumerator<T> GetEnumerator() => _cells.All().Select(item => _cells.DecodeValue<T>(item.Value)).GetEnumerator();
+    public IEnumerator<T> GetEnumerator() => _cells.All().Select(item => _cells.DecodeValue<T>(item.Key, item.Value)).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 

@@ -26,6 +26,7 @@ internal sealed class LosslessJson(JsonSerializerOptions options, int level, IRe
     };
 
     private readonly ConcurrentDictionary<Type, AmbiguousParts> _ambiguousParts = [];
+    private readonly ConcurrentDictionary<Type, bool> _mayHideData = [];
 
     public ValueShapes Shapes => field ??= new ValueShapes(_reading, new StateFields(derived ?? []));
 
@@ -49,6 +50,17 @@ internal sealed class LosslessJson(JsonSerializerOptions options, int level, IRe
         throw new CommandRejectedException(
             $"{value!.GetType().Name}{path} would lose its data in JSON: give it a setter or a parameter of the constructor, "
             + "mark its field with [JsonInclude], or leave it out with [JsonIgnore]");
+    }
+
+    /// <summary>For a client. The bytes of a command are all that its replicas get, so they cannot notice what it has lost.</summary>
+    /// <exception cref="CommandRejectedException">The command would lose data, also in a private field or a comparer.</exception>
+    public static byte[] EncodeCommand<T>(T command, IValueCodec codec)
+    {
+        var bytes = codec.Encode(command);
+        if (codec is not LosslessJson json || !json._mayHideData.GetOrAdd(typeof(T), MayHideData, json.Shapes))
+            return bytes;
+        var loss = Array.Find(json.Check(command, bytes), finding => finding.Hidden is not HiddenData.None);
+        return loss is null ? bytes : throw new CommandRejectedException(loss.Text);
     }
 
     /// <summary>Writes a value without reading it back. Call <see cref="Check"/> next.</summary>
@@ -190,6 +202,18 @@ internal sealed class LosslessJson(JsonSerializerOptions options, int level, IRe
         JsonValueKind.Array => read.ValueKind is not JsonValueKind.Array || read.GetArrayLength() != written.GetArrayLength(),
         _ => false,
     };
+
+    private static bool MayHideData(Type type, ValueShapes shapes)
+    {
+        try
+        {
+            return shapes.Within(type).Any(each => each.Shape.Unwritten.Length > 0 || each.Shape.IsUnordered);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return true;        // JSON has no contract for one of its subtypes
+        }
+    }
 
     private static void AddSetters(JsonTypeInfo type)
     {

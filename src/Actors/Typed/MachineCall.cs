@@ -37,6 +37,8 @@ internal sealed class MachineCall(IValueCodec codec) : ICallState
 
     public StoredDataChecks Checks { get; private set; } = new();
 
+    public CommandChecks Command => field ??= new CommandChecks(this);
+
     /// <summary>The application's only way to the state.</summary>
     public GuardedCall Guarded => field ??= new GuardedCall(this);
 
@@ -63,7 +65,11 @@ internal sealed class MachineCall(IValueCodec codec) : ICallState
     }
 
     /// <summary>Lets the application use the state, until the scope ends.</summary>
-    public CallScope OpenScope() => Guarded.Guard.Open(State, _context);
+    public CallScope OpenScope()
+    {
+        Command.Reset();
+        return Guarded.Guard.Open(State, _context);
+    }
 
     public void Begin(IStateReader state, ApplyContext? context, bool isOfClient = true) =>
         (_state, _context, IsOfClient) = (state, context, isOfClient);
@@ -98,6 +104,7 @@ internal sealed class MachineCall(IValueCodec codec) : ICallState
         {
             using var scope = OpenScope();
             application(bytes);
+            Command.Complete();
             scope.Complete();
             return [];
         }

@@ -9,7 +9,7 @@ namespace Actors.Typed;
 /// <summary>A state machine with typed commands. Its state is in named collections. <see cref="TypedGroup{TCommand, TReply}"/> is its client.</summary>
 /// <remarks>
 /// Without <see cref="RunsOnce"/>, the rules of <see cref="IStateMachine"/> apply. A collection has no data of its own, so a field may
-/// keep it. A value that was read is a copy: store it again after a change.
+/// keep it. A command that changes a value of a collection must store it again, or it is refused.
 /// </remarks>
 /// <param name="codec">Null for <see cref="JsonCodec.Default"/>.</param>
 public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
@@ -116,7 +116,7 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
 
     string INamesRows.OwnerOf(ReadOnlySpan<byte> key) => Cells.OwnerOf(key);
 
-    byte[] ITakesCommands<TCommand>.Encode(TCommand command) => Call.ClientCodec.Encode(command);
+    byte[] ITakesCommands<TCommand>.Encode(TCommand command) => LosslessJson.EncodeCommand(command, Call.ClientCodec);
 
     bool IStateMachine.AddsData(ReadOnlySpan<byte> command) => command is [(byte)TypedRequest.Command, .. var bytes]
         ? CommandAddsData(bytes)
@@ -135,14 +135,20 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
         return Call.IsRecorded ? new NotNowException(line, cause) { AwaitsUpgrade = true } : new CommandRejectedException(line, cause);
     }
 
-    private TCommand Read(ReadOnlySpan<byte> bytes) =>
-        TryRead(bytes, out var command, out var cause) && LevelOf(command) <= Level ? command : throw Unknown(cause);
+    private TCommand Read(ReadOnlySpan<byte> bytes)
+    {
+        if (!TryRead(bytes, out var command, out var cause) || LevelOf(command) > Level)
+            throw Unknown(cause);
+        Call.Command.RequireWholeCommand<TCommand>(bytes);
+        return command;
+    }
 
     private byte[] ApplyCommand(ReadOnlySpan<byte> bytes)
     {
         Call.Checks.CheckTypesOnce(Call, typeof(TCommand), typeof(TReply));
         using var scope = Call.OpenScope();
         var reply = Call.Codec.Encode(Apply(Read(bytes)));
+        Call.Command.Complete();
         scope.Complete();
         return reply;
     }
@@ -183,6 +189,7 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
                 $"the state machine does not know the command at level {Level}: check its type, or upgrade all nodes", cause);
         }
 
+        Call.Command.RequireWholeCommand<TCommand>(bytes);
         Apply(command);
     }
 

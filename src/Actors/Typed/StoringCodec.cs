@@ -3,13 +3,15 @@ using Actors.Typed.RoundTrips;
 
 namespace Actors.Typed;
 
-/// <summary>The codec for a value that goes into the state. It refuses a certain loss, and warns of a doubt.</summary>
+/// <summary>The codec for a value that goes into the state. It refuses a loss, and warns of what may be none.</summary>
 /// <param name="collection">Null for a message, a timer or an effect.</param>
 /// <param name="refused">The lowest severity that is refused.</param>
 internal readonly struct StoringCodec(MachineCall call, string? collection, Severity refused) : IValueCodec
 {
     public byte[] Encode<T>(T value)
     {
+        if (!DeepEquality.IsScalar(typeof(T)))
+            call.Command.NoteStoredObject();
         var codec = call.Codec;
         return codec is LosslessJson { ComparesObjects: true } json ? Checked(value, json.EncodeUnchecked(value)) : codec.Encode(value);
     }
@@ -23,7 +25,7 @@ internal readonly struct StoringCodec(MachineCall call, string? collection, Seve
             return bytes;
         foreach (var finding in json.Check(value, bytes))
         {
-            if (finding.Severity >= refused)
+            if (finding.Severity >= refused || LosesHiddenData(finding))
                 throw new CommandRejectedException(finding.Text);
             if (!finding.IsCertain)
                 call.Checks.Warn(call, collection, finding);
@@ -31,4 +33,8 @@ internal readonly struct StoringCodec(MachineCall call, string? collection, Seve
 
         return bytes;
     }
+
+    // A field that changes may be the cache of a static object, which only some replicas have filled.
+    private bool LosesHiddenData(Finding finding) => call.State.LibraryLevel >= GroupLevel.KeptChanges
+        && (finding.Hidden is HiddenData.Constant || (finding.Hidden is HiddenData.Variable && call.IsRecorded));
 }

@@ -88,17 +88,52 @@ internal sealed class TypedCells : Cells
     public TKey DecodeKey<TKey>(byte[] bytes) =>
         typeof(TKey) == typeof(OrderedKey) ? (TKey)(object)OrderedKey.Parse(Encoding.UTF8.GetString(bytes)) : KeyCodec.Decode<TKey>(bytes);
 
-    public byte[] EncodeValue<T>(T value)
+    /// <summary>Returns true when the key is new.</summary>
+    public bool PutValue<T>(byte[] key, T value)
     {
         using var access = Enter();
-        return access.IsLate ? [] : new StoringCodec(Running, _name, Severity.Unreadable).Encode(value);
+        if (access.IsLate)
+            return base.Put(key, []);
+        var bytes = new StoringCodec(Running, _name, Severity.Unreadable).Encode(value);
+        if (Running.Command.TrackerFor(value) is not { } tracker)
+            return Put(key, bytes);
+        var isNew = base.Put(key, bytes);
+        tracker.OnStored(_name, Full(key), value, bytes);
+        return isNew;
     }
 
-    public T DecodeValue<T>(ReadOnlySpan<byte> bytes)
+    public T DecodeValue<T>(byte[] key, byte[]? bytes)
     {
         using var access = Enter();
-        return access.IsLate ? default! : Running.Checks.DecodeValue<T>(Running, _name, bytes);
+        if (access.IsLate)
+            return default!;
+        var value = Running.Command.DecodeValue<T>(_name, bytes);
+        Running.Command.TrackerFor(value)?.OnRead(_name, Full(key), value, bytes!);
+        return value;
     }
+
+    public override bool Put(byte[] key, byte[] value)
+    {
+        using var access = Enter();
+        TrackerIn(access)?.OnRemoved(Full(key));
+        return base.Put(key, value);
+    }
+
+    public override bool Remove(byte[] key)
+    {
+        using var access = Enter();
+        TrackerIn(access)?.OnRemoved(Full(key));
+        return base.Remove(key);
+    }
+
+    public override void Clear()
+    {
+        using var access = Enter();
+        TrackerIn(access)?.OnCleared(Full([]));
+        base.Clear();
+    }
+
+    private ChangeTracker? TrackerIn(StateAccess access) => access.IsLate ? null : Running.Command.Changes;
 
     private AmbiguousParts AmbiguousIn<TKey>() =>
         ComparesKeys && Running.ClientCodec is LosslessJson json ? json.AmbiguousIn(typeof(TKey)) : AmbiguousParts.None;

@@ -79,8 +79,8 @@ public class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueCodec? c
         return null;
     }
 
-    private byte[] Encode(TCommand command) =>
-        Encode(command, (value, with) => [(byte)TypedRequest.Command, .. with.Encode(value)], "the command was not applied");
+    private byte[] Encode(TCommand command) => Encode(
+        command, (value, with) => [(byte)TypedRequest.Command, .. LosslessJson.EncodeCommand(value, with)], "the command was not applied");
 
     private byte[] Encode<T>(T value, Func<T, IValueCodec, byte[]> encode, string verdict)
     {

@@ -67,14 +67,16 @@ public sealed class LossTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_strict_mode_only_warns_of_a_comparer_and_accepts_a_member_that_the_options_call_derived()
+    public async Task The_strict_mode_refuses_a_comparer_and_accepts_a_member_that_the_options_call_derived()
     {
         var system = await StartAsync(akka => akka.WithNamesOf<State>(names => names.AddDerived<Cached>("_upper").Strict = true));
 
         var tags = ImmutableHashSet.Create(StringComparer.OrdinalIgnoreCase, "a");
-        system.Serialization.Serialize(new State { Cached = Used("a"), Tags = tags });
+        var refusal = Assert.Throws<SerializationException>(() => system.Serialization.Serialize(new State { Tags = tags }));
 
-        Assert.Contains("State.Tags is read back without its comparer", Assert.Single(_warnings.Lines));
+        Assert.Contains("State.Tags is read back without its comparer", refusal.Message);
+        Assert.NotEmpty(system.Serialization.Serialize(new State { Cached = Used("a") }));
+        Assert.Empty(_warnings.Lines);
         Assert.Throws<ConfigurationException>(() => new NamedTypeOptions().AddDerived<Cached>("_lower"));
     }
 

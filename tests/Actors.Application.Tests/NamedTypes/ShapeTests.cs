@@ -59,12 +59,13 @@ public sealed class ShapeTests(ShapeTests.Host host) : IClassFixture<ShapeTests.
         ["immutable list"] = Of(x => x.Lines.ToImmutableList()),
         ["immutable array"] = Of(x => x.Lines.ToImmutableArray()),
         ["sorted set"] = Of(x => x.Numbers.ToImmutableSortedSet()),
-        ["set with a comparer"] = Of(x => x.Lines.Select(line => line.Item).ToImmutableHashSet(StringComparer.OrdinalIgnoreCase)),
+        ["set with a comparer"] = Of(x => x.Lines.Select(line => line.Item).ToImmutableHashSet(StringComparer.OrdinalIgnoreCase))
+            .Needs("its comparer", Of(x => new Words { All = [.. x.Lines.Select(line => line.Item)] })),
         ["set of records with arrays"] = Of(x => x.Numbers.Select(number => new Choice(x.Text, [number % 3, 1])).ToImmutableHashSet()),
         ["set of sets"] = Of(x => x.Numbers.Select(number => x.Actors.Take(number % 5).ToImmutableHashSet()).ToImmutableHashSet()),
         ["dictionary of lists"] = Of(x => x.Lines.ToDictionary(line => line.Count, line => new List<Line> { line })),
         ["dictionary with a comparer"] = Of(x => x.Lines.ToImmutableDictionary(line => line.Item, StringComparer.OrdinalIgnoreCase))
-            .LostByAkka(),
+            .Needs("its comparer", Of(x => x.Lines.ToImmutableDictionary(line => line.Item))).LostByAkka(),
         ["concurrent dictionary"] = Of(x => new ConcurrentDictionary<string, Line>(x.Lines.ToDictionary(line => line.Item))),
         ["ref"] = Of(x => x.Actors[0]),
         ["set of refs"] = Of(x => x.Actors.ToImmutableHashSet()),
@@ -251,6 +252,11 @@ public sealed class ShapeTests(ShapeTests.Host host) : IClassFixture<ShapeTests.
     }
 
     private sealed record Cure(string Advice, Shape Shape);
+
+    private sealed class Words
+    {
+        public HashSet<string> All { get; set => field = new(value, StringComparer.OrdinalIgnoreCase); } = [];
+    }
 
     private sealed record Shape(Type Type, Func<Input, object> Wrap, Func<object, object?> Unwrap)
     {

@@ -27,7 +27,7 @@ public sealed class ArchitectureTests
         ["Broadcast"] = ["Delivery", "Membership", "Timing", "Storage", "Wire"],
         ["Regions"] = ["Timing"],
         ["Replication"] = ["Membership", "Regions", "Timing", "Storage", "Wire"],
-        ["Typed"] = ["Membership", "Replication", "Wire"],
+        ["Typed"] = ["Membership", "Replication", "Storage", "Wire"],
         ["GroupDirectory"] = ["Membership", "Replication", "Wire"],
         ["Balancing"] = ["Membership", "Replication"],
         ["Sharding"] = ["Balancing", "Membership", "Replication", "Storage", "Timing", "Typed", "Wire"],

@@ -37,9 +37,9 @@ public sealed class StoredValueTests
     }
 
     [Fact]
-    public void Values_that_lose_nothing_for_certain_are_stored_with_one_warning_for_each_doubt()
+    public void Below_the_level_of_kept_changes_a_private_field_and_a_comparer_get_one_warning_each()
     {
-        using var shop = new Customers(() => new Shop());
+        using var shop = new Customers(() => new Shop(), level: GroupLevel.KeptChanges - 1);
 
         foreach (var command in (string[])["cache", "cache", "sorted set", "unreadable key", "remove key"])
             Assert.Equal("ok", shop.Submit("ann", command));
@@ -48,6 +48,41 @@ public sealed class StoredValueTests
             shop.Warnings.Select(warning => $"{warning.Message}"),
             line => Assert.Contains("the collection 'cache' of the state machine Shop, Cached._hits is not written", line),
             line => Assert.Contains("without its comparer", line));
+    }
+
+    [Theory]
+    [InlineData("cache", true, "Cached._hits is not written")]
+    [InlineData("secret", true, "Secret._code is not written")]
+    [InlineData("secret", false, "Secret._code is not written")]
+    [InlineData("sorted set", true, "without its comparer")]
+    [InlineData("sorted set", false, "without its comparer")]
+    public void A_value_that_would_lose_a_private_field_or_a_comparer_is_refused(string command, bool runsOnce, string refusal)
+    {
+        using var shop = new Customers(() => new Shop(runsOnce));
+
+        Assert.Contains(refusal, Assert.Throws<OperationFailedException>(() => shop.Submit("ann", command)).Message);
+    }
+
+    [Theory]
+    [InlineData("cache", false)]        // only some replicas might have filled it
+    [InlineData("sorted view", true)]
+    public void A_field_that_may_differ_between_replicas_and_a_default_order_get_only_a_warning(string command, bool runsOnce)
+    {
+        using var shop = new Customers(() => new Shop(runsOnce));
+
+        Assert.Equal("ok", shop.Submit("ann", command));
+        Assert.Single(shop.Warnings);
+    }
+
+    [Fact]
+    public void A_client_refuses_a_command_that_would_lose_a_private_field()
+    {
+        using var shop = new Customers(() => new Shop());
+        var client = new TypedGroup<Secret, string>(shop.Cluster["n1"].Node.Replication.Keyspace("customers").Of("ann"));
+
+        var refusal = Assert.Throws<OperationFailedException>(() => shop.Cluster.Await(client.SubmitAsync(new Secret("a", code: 7))));
+
+        Assert.Contains("the command was not applied: Secret._code is not written", refusal.Message);
     }
 
     [Fact]
@@ -86,13 +121,30 @@ public sealed class StoredValueTests
         }
     }
 
+    private sealed class Secret()
+    {
+        private readonly int _code;
+
+        public Secret(string name, int code) : this()
+        {
+            Name = name;
+            _code = code;
+        }
+
+        public string Name { get; init; } = "";
+
+        public bool Opens(int code) => code == _code;
+    }
+
     private sealed class Echo : StateMachine<Id, Id>
     {
         protected override Id Apply(Id command) => command;
     }
 
-    private sealed class Shop : MessagingStateMachine<string, string, Id>
+    private sealed class Shop(bool runsOnce = false) : MessagingStateMachine<string, string, Id>
     {
+        protected override bool RunsOnce => runsOnce;
+
         protected override string Apply(string command)
         {
             var falling = ImmutableSortedSet.Create(Comparer<int>.Create((one, other) => other - one), 1, 2);
@@ -107,6 +159,8 @@ public sealed class StoredValueTests
                 case "unreadable": List<Positive>(command).Add(new Positive(1) { Count = 0 }); break;
                 case "unreadable key": Set<Positive>(command).Add(new Positive(1) { Count = 0 }); break;
                 case "cache": List<Cached>(command).Add(new Cached("a").Used()); break;
+                case "secret": List<Secret>(command).Add(new Secret("a", code: 7)); break;
+                case "sorted view": List<IDictionary<int, int>>(command).Add(new SortedDictionary<int, int> { [1] = 1 }); break;
                 case "sorted set": List<ImmutableSortedSet<int>>(command).Add(falling); break;
             }
 

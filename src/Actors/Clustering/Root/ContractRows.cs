@@ -21,6 +21,7 @@ internal static class ContractRows
         Shape = 3,
         StoredIn = 4,
         NotCompared = 5,
+        Defaults = 10,
     }
 
     /// <summary>Says that the contracts of the backup of <c>actors.restore-from</c> are recorded.</summary>
@@ -57,6 +58,7 @@ internal static class ContractRows
         fields.Text((int)Field.Shape, contract.Shape);
         fields.Int64((int)Field.StoredIn, (int)contract.StoredIn);
         fields.Text((int)Field.NotCompared, contract.NotCompared);
+        fields.Text((int)Field.Defaults, contract.Defaults ?? "");
     }));
 
     private static KeptContract Decode(byte[] bytes)
@@ -71,6 +73,7 @@ internal static class ContractRows
                 Field.Shape => contract with { Shape = field.Text() },
                 Field.StoredIn => contract with { StoredIn = (StoredIn)field.Int64() },
                 Field.NotCompared => contract with { NotCompared = field.Text() },
+                Field.Defaults => contract with { Defaults = field.Text() is [_, ..] json ? json : null },
                 _ => contract,
             };
         }

@@ -18,6 +18,9 @@ internal sealed class CallMonitor
     /// <summary>The name of the state machine's class.</summary>
     public string Machine { get; set; } = "";
 
+    /// <summary>Null on a node that compares no contracts.</summary>
+    public ContractGate? Contracts { get; set; }
+
     /// <summary>The replica has applied the entries up to this index.</summary>
     public long AppliedIndex { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

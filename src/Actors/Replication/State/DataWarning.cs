@@ -9,7 +9,7 @@ internal sealed record DataWarning(string? Collection, Type Type, string Problem
         collection,
         type,
         $"a stored {type.Name} has the unknown member '{member}', which is lost when this program stores the value again: "
-        + "store a new member only from a new level on, give a renamed one [JsonPropertyName], or keep a removed one with [JsonIgnore]");
+        + "give a renamed member [JsonPropertyName], or keep a removed one with [JsonIgnore]");
 
     public static DataWarning ChangedKey(string collection, Type type) => new(
         collection,

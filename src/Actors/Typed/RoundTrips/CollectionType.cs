@@ -106,6 +106,12 @@ internal sealed class CollectionType
         return own.GetType() == other?.GetType();
     }
 
+    public static bool HasDefaultComparer(object collection)
+    {
+        var comparer = Of(collection.GetType())._comparer?.GetValue(collection);
+        return comparer is not null && comparer.Equals(comparer.GetType().BaseType?.GetProperty("Default")?.GetValue(null));
+    }
+
     public IList ItemsOf(object collection) =>
         (_memoryToArray?.Invoke(collection, null) ?? collection) switch
         {

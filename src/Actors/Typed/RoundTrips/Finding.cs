@@ -13,6 +13,16 @@ internal enum Severity
     Loss,
 }
 
+/// <summary>What a value has beside its JSON, such as a private field or a comparer.</summary>
+internal enum HiddenData
+{
+    None,
+
+    /// <summary>It stays as the value was built.</summary>
+    Constant,
+    Variable,
+}
+
 /// <summary>A member of a type, or the type itself.</summary>
 internal sealed record Place(Type Type, string? Member = null)
 {
@@ -24,6 +34,8 @@ internal sealed record Place(Type Type, string? Member = null)
 internal sealed record Finding(Severity Severity, Type Type, string Text)
 {
     public bool IsCertain => Severity >= Severity.Unreadable;
+
+    public HiddenData Hidden { get; init; }
 }
 
 internal enum DifferenceKind
@@ -45,6 +57,9 @@ internal enum DifferenceKind
     CollectionField,
     SetAsList,
     Comparer,
+
+    /// <summary>A collection with a default comparer is read with another one, so none of the application's is lost.</summary>
+    OtherComparer,
     BrokenText,
 }
 
@@ -53,8 +68,12 @@ internal enum DifferenceKind
 /// <param name="Read">The type that a subtype was read as.</param>
 internal readonly record struct Difference(DifferenceKind Kind, Place Place, Type? Actual = null, Type? Read = null)
 {
+    public HiddenData Hidden { get; init; }
+
     public bool IsChange =>
         Kind is DifferenceKind.Changed or DifferenceKind.ChangedItems or DifferenceKind.NotRestored or DifferenceKind.OtherCase;
+
+    public static Difference OfComparer(Place place) => new(DifferenceKind.Comparer, place) { Hidden = HiddenData.Constant };
 
     /// <param name="jsonDiffers">False when both values have the same JSON. A converter may then have rounded on purpose.</param>
     public Finding ToFinding(bool jsonDiffers) => Kind switch
@@ -90,9 +109,11 @@ internal readonly record struct Difference(DifferenceKind Kind, Place Place, Typ
         DifferenceKind.CollectionField => With(
             Severity.Doubt, "is not written, because JSON has only the items of a collection: move it out, or mark it with [Derived]"),
         DifferenceKind.Comparer => With(
-            Severity.Notice, "is read back without its comparer: give it a setter that copies the items with that comparer"),
+            Severity.Doubt, "is read back without its comparer: give it a setter that copies the items with that comparer"),
+        DifferenceKind.OtherComparer => With(
+            Severity.Notice, "is read back with another comparer: declare its exact type, and create it as its setter does"),
         _ => With(Severity.Notice, "has half of a surrogate pair, which is read as U+FFFD: cut texts between whole characters"),
     };
 
-    private Finding With(Severity severity, string problem) => new(severity, Place.Type, $"{Place} {problem}");
+    private Finding With(Severity severity, string problem) => new(severity, Place.Type, $"{Place} {problem}") { Hidden = Hidden };
 }

@@ -157,8 +157,14 @@ internal sealed class ValueComparison
         foreach (var member in shape.IsOpaque ? changed.Take(1) : changed)
             Add(DifferenceKind.NotRestored, member.Place);
         foreach (var unwritten in lost)
-            Add(shape.IsOpaque ? new(DifferenceKind.Opaque, place, shape.Type) : new(DifferenceKind.UnwrittenField, unwritten.Place));
+        {
+            var ofField = new Difference(DifferenceKind.UnwrittenField, unwritten.Place) { Hidden = DataIn(unwritten.Field) };
+            Add(shape.IsOpaque ? new Difference(DifferenceKind.Opaque, place, shape.Type) : ofField);
+        }
     }
+
+    private static HiddenData DataIn(FieldInfo field) =>
+        field.IsInitOnly && !Mutability.CanChange(field.FieldType) ? HiddenData.Constant : HiddenData.Variable;
 
     /// <summary>True when the field has been compared as the value of its property.</summary>
     private static bool IsShown(UnwrittenField unwritten, object owner) =>
@@ -202,11 +208,13 @@ internal sealed class ValueComparison
         if (type.IsUnordered && !isUnordered && CollectionType.Of(shape.Type).CanAdd)
             Add(DifferenceKind.SetAsList, place);
         if (isUnordered && !CollectionType.HaveSameComparer(value, read))
-            Add(DifferenceKind.Comparer, place);
+            Add(CollectionType.HasDefaultComparer(value) ? new(DifferenceKind.OtherComparer, place) : Difference.OfComparer(place));
         foreach (var field in type.ExtendsPlatformCollection ? _shapes.Fields.Of(value.GetType()) : [])
         {
-            if (!StateFields.IsOfPlatform(field.DeclaringType!) && !HaveEqual(field, value, read))
-                Add(DifferenceKind.CollectionField, new Place(field.DeclaringType!, StateFields.NameOf(field)));
+            if (StateFields.IsOfPlatform(field.DeclaringType!) || HaveEqual(field, value, read))
+                continue;
+            var ofField = new Place(field.DeclaringType!, StateFields.NameOf(field));
+            Add(new Difference(DifferenceKind.CollectionField, ofField) { Hidden = DataIn(field) });
         }
     }
 

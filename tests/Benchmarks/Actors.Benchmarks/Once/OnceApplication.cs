@@ -45,6 +45,7 @@ internal sealed class OnceApplication(IReplication replication, OnceOrder order)
             await CompareAsync(
                 "µs to apply a change of 3 lines on all replicas",
                 once => Task.FromResult(new ThreeAppliers(once, store, calls).Measure(commands: 20_000, lines: 3))),
+            .. ChangeTracking.Measure(store, calls, order.Rounds),
         ];
     }
 

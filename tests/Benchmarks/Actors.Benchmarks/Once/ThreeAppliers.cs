@@ -19,14 +19,14 @@ internal sealed class ThreeAppliers
     private readonly LogPosition _session;
     private long _sequence;
 
-    public ThreeAppliers(bool once, IStore store, RunningCalls calls)
+    public ThreeAppliers(bool once, IStore store, RunningCalls calls, int level = GroupLevel.Newest)
     {
         var keys = new GroupKeys(Group);
         _log = new ReplicatedLog(store, keys, 64 << 10, long.MaxValue);
         _appliers = [NewApplier(), NewApplier(), NewApplier()];
         var guard = new CallGuard(calls, _appliers[0], typeof(Purchases));
         _lookAhead = once ? new LookAhead(_appliers[0], _log, () => new Purchases(once), guard, Timing.SystemClock.Instance) : null;
-        var terms = new GroupTerms(GroupLevel.Newest, new GroupLimits(1, 1, 1, 1), 1) { OnceFrom = once ? 1 : 0 };
+        var terms = new GroupTerms(level, new GroupLimits(1, 1, 1, 1), 1) { OnceFrom = once ? 1 : 0 };
         _log.Append(Epoch, 1, new EntryDraft(EntryKind.Terms, default, 0, 0, default, terms.Encode()));
         _session = _log.Append(Epoch, 1, new EntryDraft(EntryKind.Register, default, 0, 0, default, default)).Position;
         Commit();
@@ -35,10 +35,11 @@ internal sealed class ThreeAppliers
     }
 
     /// <summary>The processor time of one command, in microseconds.</summary>
-    public double Measure(int commands, int lines)
+    public double Measure(int commands, int lines, bool isImmutable = false)
     {
         var requests = Enumerable.Range(0, Batch)
-            .Select(byte[] (number) => [(byte)TypedRequest.Command, .. JsonCodec.Default.Encode(new ChangePurchase(number, lines))])
+            .Select(number => new ChangePurchase(number, lines, isImmutable))
+            .Select(byte[] (command) => [(byte)TypedRequest.Command, .. JsonCodec.Default.Encode(command)])
             .ToList();
         var before = Environment.CpuUsage.TotalTime;
         for (var done = 0; done < commands; done += Batch)

@@ -15,6 +15,8 @@ internal sealed class Contract
     /// <param name="site">See <see cref="Site"/>.</param>
     public Contract(string name, Type type, ValueShapes? shapes, ChangeSite site, bool isKey = false)
     {
+        Type = type;
+        Shapes = shapes;
         Site = site;
         IsKey = isKey;
         Root = shapes is null ? new SchemaPart(name, new Schema(Schema.Converter)) : new SchemaBuilder(shapes, isKey).PartOf(name, type);
@@ -26,6 +28,11 @@ internal sealed class Contract
     }
 
     public string Name => Root.Name;
+
+    public Type Type { get; }
+
+    /// <summary>Null for a codec that is not JSON.</summary>
+    public ValueShapes? Shapes { get; }
 
     public SchemaPart Root { get; }
 

@@ -19,6 +19,9 @@ internal sealed class ContractAdmission(ClusterNode node, string application, IR
     private bool PredatesContracts => node.Root?.Local is { } local && local.Copy.Cluster == ClusterRecord.First
         && (local.IsReleased || local.Held.Keys.Any(ReservedGroups.HasUserData));
 
+    private List<KeptContract> WithDefaults =>
+        field ??= [.. own.Zip(_wanted, (contract, kept) => kept with { Defaults = ContractDefaults.Of(contract.Root.Schema) })];
+
     public static IEnumerable<KeptContract> KeptIn(RootCopy copy, string application) =>
         ContractRows.In(copy).Where(contract => contract.Application == application);
 
@@ -71,7 +74,7 @@ internal sealed class ContractAdmission(ClusterNode node, string application, IR
                     return new Verdict();
                 if (Contract.WhyMisread(own, KeptIn(copy, application)) is { } refusal)
                     return new Verdict(Refusal: refusal);
-                if (ContractRows.MissingIn(copy, _wanted) is not [_, ..] rows)
+                if (ContractRows.MissingIn(copy, WithDefaults) is not [_, ..] rows)
                     return new Verdict(Recorded: copy);
                 await table.TryWriteAsync(copy, rows).ConfigureAwait(false);
             }

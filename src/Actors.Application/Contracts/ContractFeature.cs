@@ -2,6 +2,7 @@ using Actors.Backups;
 using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Hosting.Clients;
+using Actors.Hosting.NamedTypes;
 using Actors.Replication;
 using Akka.Actor;
 using Akka.Event;
@@ -27,6 +28,8 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
 
     public ContractGate Gate { get; } = new();
 
+    private PartialReads PartialReads => declared.Codec.Declared!.PartialReads;
+
     public IReadOnlyList<Contract> Own => _own.Value;
 
     /// <inheritdoc cref="ContractAdmission.RecordedAt"/>
@@ -49,6 +52,8 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     public void NoteStored(string name, StoredIn place) => _stored.Note(name, place);
 
     public void NoteRead(string name, ReadOnlyMemory<byte> json) => _watch?.Check(name, json);
+
+    public void RequireWhole(object value) => PartialReads.RequireWhole(value);
 
     private void Prepare(ExtendedActorSystem system)
     {
@@ -87,6 +92,8 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     private async Task AdmitAsync(ClusterNode node, CancellationToken stop)
     {
         _watch = new MisreadWatch(Own, _log);
+        Gate.LaterMembers = new LaterMembers(Own, _system.Name, () => node.Metadata);
+        PartialReads.LaterMembers = Gate.LaterMembers;
         _admission = new ContractAdmission(node, _system.Name, Own, Gate);
         if (await _admission.RunAsync(stop).ConfigureAwait(false) is { } refusal)
             Refuse(refusal);

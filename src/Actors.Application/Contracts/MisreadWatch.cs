@@ -50,7 +50,8 @@ internal sealed class MisreadWatch(IEnumerable<Contract> contracts, ILoggingAdap
     private static string? FindInItems(IEnumerable<JsonElement> items, Schema collection) =>
         Find(items.FirstOrDefault(), collection.Parts.Find(part => part.Name is "item")!.Schema);
 
-    private static Schema? SubtypeOf(JsonElement value, Schema schema) =>
+    /// <summary>Null when the JSON names no subtype of this schema.</summary>
+    public static Schema? SubtypeOf(JsonElement value, Schema schema) =>
         schema.Parts is [.., { Schema.Kind: Schema.Subtypes } subtypes] && value.TryGetProperty(subtypes.Name, out var discriminator)
             ? subtypes.Schema.Parts.Find(part => part.Name == discriminator.ToString())?.Schema
             : null;

@@ -127,7 +127,9 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
             _contracts?.NoteRead(manifest, bytes);
         }
 
-        return id == ByType ? ReadByType(bytes, manifest.Split('\n')) : system.Serialization.Deserialize(bytes, id, manifest);
+        var value = id == ByType ? ReadByType(bytes, manifest.Split('\n')) : system.Serialization.Deserialize(bytes, id, manifest);
+        _contracts?.RequireWhole(value);
+        return value;
     }
 
     private object ReadByType(byte[] bytes, string[] names)

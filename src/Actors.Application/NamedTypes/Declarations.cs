@@ -20,6 +20,8 @@ internal sealed class Declarations : Setup
 
     public ValueTrial Trial { get; } = new();
 
+    public PartialReads PartialReads { get; } = new();
+
     /// <summary>Akka creates its serializers several times, so they cannot remember what they have logged.</summary>
     public FindingLog Log { get; } = new();
 

@@ -21,10 +21,12 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
     private readonly FrozenDictionary<string, NamedType> _byName;
     private readonly FrozenDictionary<Type, NamedType> _byType;
     private readonly FindingLog _log;
+    private readonly PartialReads _partialReads;
 
     public NamedTypeSerializer(ExtendedActorSystem system, Declarations declared) : base(system)
     {
         _log = declared.Log;
+        _partialReads = declared.PartialReads;
         var byType = new Dictionary<Type, NamedType>();
         foreach (var ofCall in declared.Types.GroupBy(declaration => declaration.Options))
         {
@@ -110,7 +112,9 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
 
         try
         {
-            return type.Decode(bytes) ?? throw new FormatException("it is null");
+            var value = type.Decode(bytes) ?? throw new FormatException("it is null");
+            _partialReads.Note(value, bytes);
+            return value;
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

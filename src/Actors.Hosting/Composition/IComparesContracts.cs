@@ -17,4 +17,8 @@ internal interface IComparesContracts
 
     /// <summary>Called for the JSON of each event or snapshot of a named type that is read.</summary>
     void NoteRead(string name, ReadOnlyMemory<byte> json);
+
+    /// <summary>Refuses a value that was read without a member which a later release has added.</summary>
+    /// <exception cref="Replication.Operations.OperationFailedException">The value must wait for a node with that release.</exception>
+    void RequireWhole(object value);
 }

@@ -52,6 +52,9 @@ internal sealed class MessageCodec(ExtendedActorSystem system) : IValueCodec
         return CallPayloads.Deserialize(system, serializer, manifest, reader.Raw(reader.Remaining).ToArray());
     }
 
+    /// <inheritdoc cref="IComparesContracts.RequireWhole"/>
+    public void RequireWhole(object message) => _contracts?.RequireWhole(message);
+
     /// <summary>Tells the cluster that values with the name of this one may wait in the journal.</summary>
     public void NoteWaiting(ReadOnlyMemory<byte> bytes)
     {

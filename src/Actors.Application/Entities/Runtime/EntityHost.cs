@@ -7,6 +7,7 @@ using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Import;
+using Actors.Replication.Operations;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -157,7 +158,7 @@ internal sealed class EntityHost : IExtension
         {
             return _events.Decode(stored, content, Offset.NoOffset()).Select(adapted => adapted.Event);
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e) when (e is not (OutOfMemoryException or OperationFailedException))
         {
             throw PayloadCodec.Unreadable($"event {stored.Number} of '{stored.Id}'", e);
         }

@@ -26,8 +26,11 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
 
     public long Replayed { get; private set; }
 
-    /// <summary>True when the next commit must store a snapshot, because the next recovery could not do the same.</summary>
+    /// <summary>True when the next commit should store a snapshot, so that the next recovery need not convert.</summary>
     public bool IsConverted { get; private set; }
+
+    /// <summary>True when all events were deleted. After a further one, only a snapshot shows that the entity has begun anew.</summary>
+    public bool NeedsSnapshot { get; private set; }
 
     /// <summary>False when events are missing, so that only a snapshot has the state.</summary>
     public bool CanReplay
@@ -106,6 +109,7 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
         if (start.Snapshot is null && host.IgnoredSnapshots is { } ignored)
             await ignored.RequireWholeHistoryAsync(journal, id).ConfigureAwait(false);
         var isErased = start.Deleted == start.Highest && start.Snapshot is null && ordinary is null;
+        NeedsSnapshot = isErased;
         if (isErased)
             Entity.Reset();
         else
@@ -180,7 +184,7 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
         {
             return host.Stored.Decode(snapshot);
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e) when (e is not (OutOfMemoryException or OperationFailedException))
         {
             host.Log.Warning("the snapshot of '{0}' cannot be read: {1}", id, e.Message);
             return null;

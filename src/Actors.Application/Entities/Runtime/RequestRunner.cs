@@ -31,6 +31,7 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
         try
         {
             var sent = call is null ? message : entity.Host.Messages.Read(call.Payload)!;
+            entity.Host.Messages.RequireWhole(sent);
             var request = entity.Hosted.Class.Accept(sent, entity.Host.Upgrades);
             meter = new TurnMeter(entity.Hosted.Name, request, TraceOf(call?.TraceParent ?? traceParent));
             var isLoaded = entity.IsLoaded || await entity.TryLoadAsync(RefusableCaller(call, sender)).ConfigureAwait(false);

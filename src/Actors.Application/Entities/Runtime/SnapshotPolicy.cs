@@ -1,6 +1,7 @@
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
+using Actors.Replication.Operations;
 
 namespace Actors.EntityRuntime;
 
@@ -19,7 +20,7 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
     private long _events;
     private long _interval;
     private bool _hasRecovered;
-    private bool _canReplay;
+    private bool _needsSnapshot;
 
     public bool IsOverdue { get; set; }
 
@@ -28,7 +29,7 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
         var content = start.Snapshot?.Content ?? default;
         _events = recovery.Replayed;
         _interval = recovery.IsConverted ? 0 : IntervalFor((long)content.Parts * Uploads.PartBytes);
-        _canReplay = recovery.CanReplay;
+        _needsSnapshot = recovery.NeedsSnapshot;
 
         // A refused commit causes another replay, so only the first one asks for a commit.
         IsOverdue = !_hasRecovered && _events >= Math.Max(LongReplay, _interval);
@@ -46,15 +47,16 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
         _events = 0;
         _interval = IntervalFor(bytes.Length);
         IsOverdue = false;
-        if (loss is not null && (_canReplay || bytes.IsEmpty))
+        if (loss is not null && _needsSnapshot)
+            throw new OperationFailedException(Outcome.Failed, $"its events were deleted, so it needs a snapshot, and {loss}");
+        if (loss is not null)
         {
             state.WarnOnce($"gets no snapshot, so its start replays more events: {loss}");
             return null;
         }
 
-        if (loss is not null)
-            state.WarnOnce($"cannot replay its deleted events, so it stores a snapshot that changes its state: {loss}");
-        replays?.Begin(loss is null ? fresh => fresh.Value = host.Stored.Decode(bytes) : null, bytes.Length);
+        _needsSnapshot = false;
+        replays?.Begin(fresh => fresh.Value = host.Stored.Decode(bytes), bytes.Length);
         InvariantViolation.Require(!bytes.IsEmpty, $"the snapshot after event {last} has no bytes");
         var content = await journal.Events.StoreAsync(bytes).ConfigureAwait(false);
         return new EntitySnapshot(last, entity.StateVersion, state.Shape.Hash, content);

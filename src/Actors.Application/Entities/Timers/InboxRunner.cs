@@ -317,6 +317,7 @@ internal sealed class InboxRunner
         try
         {
             var message = _entity.Host.Messages.Read(PayloadStamp.Split(parcel.Payload).Payload)!;
+            _entity.Host.Messages.RequireWhole(message);
             var upgrades = _entity.Host.Upgrades;
             return parcel.Kind is ParcelKind.Return
                 ? new ReturnedMessage(parcel.From.Type, parcel.From.Id, parcel.Text, ReadAs)

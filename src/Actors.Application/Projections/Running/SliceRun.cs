@@ -228,6 +228,8 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
     {
         var (settings, line) = (parts.Settings, _error = Line($"{failed} has failed: {InnermostMessage(cause)}"));
         failed.Prepare();
+        if (!failed.IsReadable && cause.GetBaseException() is OperationFailedException awaitsRelease)
+            throw new OperationFailedException(awaitsRelease.Outcome, line);
         var wouldSkipUnread = settings.OnFailure is OnFailure.Skip && !failed.IsReadable;
         if (wouldSkipUnread && parts.SkipObstacle(failed) is { } obstacle)
         {

@@ -172,6 +172,11 @@ internal sealed class OrdinaryNotebook : ReceivePersistentActor
             _caller = Sender;
             SaveSnapshot(string.Join('+', _lines));
         });
+        Command<Script>(script => script.Steps == "forget", _ =>
+        {
+            _caller = Sender;
+            DeleteMessages(LastSequenceNr);
+        });
         Command<Script>(script =>
         {
             PersistAll(script.Steps.Split(' ').Skip(1).Select(text => new Jotted(text)), noted => _lines.Add(noted.Text));

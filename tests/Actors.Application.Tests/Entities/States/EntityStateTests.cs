@@ -145,7 +145,7 @@ public sealed class EntityStateTests : NotebookTest
     }
 
     [Fact]
-    public async Task An_entity_with_deleted_events_keeps_its_snapshots_and_warns_of_their_loss()
+    public async Task An_entity_with_deleted_events_stores_no_snapshot_that_loses_a_member_and_replays_the_later_events()
     {
         await StartAsync<OrdinaryNotebook>();
         await RunAsync("record a");
@@ -153,13 +153,42 @@ public sealed class EntityStateTests : NotebookTest
         await StartAsync<Hiding>();
 
         await Book().Ask(new PayIn(1));
+        await Book().Ask(new PayIn(1, Times: 120));
 
-        Assert.Equal(2, (await StartOfAsync("book-ann")).Snapshot?.Number);
-        await App.LogsAsync("cannot replay its deleted events, so it stores a snapshot that changes its state: Hidden.Cents");
+        Assert.Null((await StartOfAsync("book-ann")).Snapshot);
+        await App.LogsAsync("gets no snapshot, so its start replays more events: Hidden.Cents");
+        await StartAsync<Hiding>();
+        Assert.Equal(121, await Book().Ask(Look));
+    }
+
+    [Fact]
+    public async Task An_entity_with_deleted_events_keeps_a_snapshot_with_other_members_and_warns()
+    {
+        await StartAsync<OrdinaryNotebook>();
+        await RunAsync("record a");
+        await RunAsync("compact");
+        await StartAsync<Hiding>();
+        await Book().Ask(new PayIn(0));
         await StoreLegacySnapshotAsync<Notebook>("book-ann", (await StartOfAsync("book-ann")).Snapshot!.Content);
+
         await StartAsync<Hiding>();
         await Book().Ask(Look);
+
         await App.LogsAsync("uses a snapshot with other members than Hidden has now");
+    }
+
+    [Fact]
+    public async Task An_entity_whose_events_are_all_deleted_stores_nothing_without_a_whole_snapshot()
+    {
+        await StartAsync<OrdinaryNotebook>();
+        await RunAsync("record a");
+        await RunAsync("forget");
+        await StartAsync<Hiding>();
+
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => Book().Ask(new PayIn(1)));
+
+        Assert.Contains("its events were deleted, so it needs a snapshot, and Hidden.Cents", failure.Message);
+        Assert.Equal(0, await Book().Ask(Look));
     }
 
     private Task<EntityStart> StartOfAsync(string id) => Journal.Unchecked[0].Entities.ReadStartAsync(id);

@@ -66,5 +66,6 @@ public static class EdgeHosting
         services.AddSingleton(settings).AddSingleton<SingleEdge>();
 
     internal static IServiceCollection AddNetwork(this IServiceCollection services, NetworkSettings network) => services
+        .AddPart(parts => parts.Disk)
         .AddSingleton(network).AddSingleton<NetworkService>().AddHostedService(provider => provider.GetRequiredService<NetworkService>());
 }

@@ -27,7 +27,7 @@ public sealed class StandInTests : IDisposable
     {
         var (client, _, _) = await ListenAsync(isInMemory);
         var (server, address, atServer) = await ListenAsync(isInMemory);
-        var platform = NodePlatform.Of(client.System);
+        var platform = HostParts.Of(client.System).Plan.Platform;
         var connection = await client.Associate(address);
         var atClient = new Reader();
         connection.ReadHandlerSource.SetResult(atClient);
@@ -56,7 +56,7 @@ public sealed class StandInTests : IDisposable
         connection.Write(ByteString.CopyFromUtf8("late"));
         await client.Shutdown();
         var next = atServer.NextAsync();
-        Assert.False(await NodePlatform.Of(server.System).IsRefusedAsync(own, TimeSpan.FromMilliseconds(100)));
+        Assert.False(await HostParts.Of(server.System).Plan.Platform.IsRefusedAsync(own, TimeSpan.FromMilliseconds(100)));
         Assert.False(next.IsCompleted);
         healed.SetResult();
 

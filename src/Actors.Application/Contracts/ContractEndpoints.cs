@@ -28,7 +28,7 @@ internal static class ContractEndpoints
             ForgetAsync) { Parameters = [ApiParameter.Required("name"), "version", "application"] },
     ];
 
-    private static ClusterRoot? RootOf(ApiRequest request) => IHostedNode.Of(request.Get<ActorSystem>()).Node.Root;
+    private static ClusterRoot? RootOf(ApiRequest request) => request.Get<IHostedNode>().Node.Root;
 
     private static Task ListAsync(ApiRequest request)
     {

@@ -16,7 +16,7 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
-    private ExtendedActorSystem _system = null!;
+    private HostParts _parts = null!;
     private ILoggingAdapter _log = null!;
     private Lazy<List<Contract>> _own = null!;
     private StoredNames _stored = null!;
@@ -36,7 +36,7 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
 
     public override IEnumerable<FeatureCheck> HealthChecks => [new("contracts", Check)];
 
-    public override string? WhyShutOut(ActorSystem system) => _refusal ?? (Gate.IsOpen ? null : ContractGate.WhyClosed);
+    public override string? WhyShutOut(HostParts parts) => _refusal ?? (Gate.IsOpen ? null : ContractGate.WhyClosed);
 
     /// <summary>False while a thin client has not compared its contracts with all that a node has recorded.</summary>
     /// <param name="recordedAt">The node's <see cref="RecordedAt"/>.</param>
@@ -44,28 +44,28 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
         Gate.IsOpen && _refusal is null && (!declared.IsThinClient || Volatile.Read(ref _comparedUpTo) >= recordedAt);
 
     public string? WhyMisread(IReadOnlyList<KeptContract> kept) =>
-        Contract.WhyMisread(Own, kept.Where(contract => contract.Application == _system.Name));
+        Contract.WhyMisread(Own, kept.Where(contract => contract.Application == _parts.System.Name));
 
     public void NoteStored(string name, StoredIn place) => _stored.Note(name, place);
 
     public void NoteRead(string name, ReadOnlyMemory<byte> json) => _watch?.Check(name, json);
 
-    private void Prepare(ExtendedActorSystem system)
+    private void Prepare(HostParts parts)
     {
-        _system = system;
-        _log = Logging.GetLogger(system, typeof(ContractFeature));
-        _own = new(new DeclaredContracts(declared, system, _log).All);
-        _stored = new StoredNames(system.Name, declared.Codec.Declared!.Types.Select(type => type.Name));
+        _parts = parts;
+        _log = Logging.GetLogger(parts.System, typeof(ContractFeature));
+        _own = new(new DeclaredContracts(declared, parts.Plan.Settings, parts.FeatureGroups, () => parts.Host.GroupKeys, _log).All);
+        _stored = new StoredNames(parts.System.Name, declared.Codec.Declared!.Types.Select(type => type.Name));
 
         // A node in memory has no history of other releases.
-        if (NodePlan.Of(system).Kind is NodeKind.Test)
+        if (parts.Plan.Kind is NodeKind.Test)
             Gate.Open();
     }
 
     // The constructors of state machines may wait for this start, so the jobs leave its thread.
-    private void Start(ExtendedActorSystem system)
+    private void Start(HostParts parts)
     {
-        var node = IHostedNode.Of(system).Node;
+        var node = parts.Host.Node;
         if (node is DiskNode { Root: null })
             Gate.Open();
         if (!Gate.IsOpen)
@@ -87,7 +87,7 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     private async Task AdmitAsync(ClusterNode node, CancellationToken stop)
     {
         _watch = new MisreadWatch(Own, _log);
-        _admission = new ContractAdmission(node, _system.Name, Own, Gate);
+        _admission = new ContractAdmission(node, _parts.System.Name, Own, Gate);
         if (await _admission.RunAsync(stop).ConfigureAwait(false) is { } refusal)
             Refuse(refusal);
         else
@@ -97,13 +97,13 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     // A thin client records nothing. It compares again whenever the nodes have recorded more.
     private async Task FollowAsync(CancellationToken stop)
     {
-        var client = ClientExtension.Of(_system).Client;
+        var client = _parts.Client.Client;
         var own = Own;
         for (; _refusal is null; await Task.Delay(Gate.IsOpen ? Interval : StartInterval, stop).ConfigureAwait(false))
         {
             if (client.View is not { HasCaughtUp: true, Copy: var copy } || copy.Cursor == _comparedUpTo)
                 continue;
-            if (Contract.WhyMisread(own, ContractAdmission.KeptIn(copy, _system.Name), isReader: true) is { } refusal)
+            if (Contract.WhyMisread(own, ContractAdmission.KeptIn(copy, _parts.System.Name), isReader: true) is { } refusal)
             {
                 Refuse(refusal);
                 return;
@@ -116,7 +116,7 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
 
     private void Refuse(string refusal)
     {
-        var plan = NodePlan.Of(_system);
+        var plan = _parts.Plan;
         End(plan.Kind is NodeKind.Development
             ? $"{refusal}; to begin without the old data, delete {Path.GetFullPath(plan.Settings!.DataDirectory)}"
             : refusal);
@@ -128,11 +128,11 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
         RefusedProcess.End(host, _log, refusal);
     }
 
-    private HealthCheckResult Check(ActorSystem system)
+    private HealthCheckResult Check(HostParts parts)
     {
-        if (WhyShutOut(system) is { } why)
+        if (WhyShutOut(parts) is { } why)
             return HealthCheckResult.Unhealthy(why);
-        var incomplete = declared.IsThinClient ? null : _stored.WhyIncomplete(IHostedNode.Of(system).Node.Metadata);
+        var incomplete = declared.IsThinClient ? null : _stored.WhyIncomplete(parts.Host.Node.Metadata);
         return incomplete is null ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(incomplete);
     }
 }

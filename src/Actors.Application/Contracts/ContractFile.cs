@@ -27,7 +27,7 @@ public static class ContractFile
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrEmpty(path);
-        var feature = (services.GetService<ActorSystem>() is { } system ? NodePlan.Of(system).Find<ContractFeature>() : null)
+        var feature = (services.GetService<ActorSystem>() is { } system ? HostParts.Of(system).Plan.Find<ContractFeature>() : null)
             ?? throw new InvalidOperationException("these services have no contracts: pass those of a host with AddActors");
         var file = Path.GetFullPath(path, services.GetRequiredService<IHostEnvironment>().ContentRootPath);
         var updates = Environment.GetEnvironmentVariable(Variable) is not (null or "" or "0" or "false");

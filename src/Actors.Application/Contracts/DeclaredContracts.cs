@@ -8,9 +8,13 @@ using Akka.Event;
 namespace Actors.Contracts;
 
 /// <summary>Collects the contracts of this program: those of its named types, and those of its typed state machines.</summary>
-internal sealed class DeclaredContracts(ActorsBuilder declared, ActorSystem system, ILoggingAdapter log)
+/// <param name="settings">Null on a client.</param>
+/// <param name="calledGroups">Gives the groups that a client calls.</param>
+internal sealed class DeclaredContracts(
+    ActorsBuilder declared, NodeSettings? settings, List<FeatureGroup> featureGroups,
+    Func<IReadOnlyDictionary<Type, KeyedGroup>> calledGroups, ILoggingAdapter log)
 {
-    private static readonly Assembly[] Library = [typeof(object).Assembly, typeof(ActorSystem).Assembly, typeof(NodePlan).Assembly];
+    private static readonly Assembly[] Library = [typeof(object).Assembly, typeof(ActorSystem).Assembly, typeof(Contract).Assembly];
 
     /// <summary>In the order of their names.</summary>
     /// <exception cref="UnsupportedTypeException">A state machine has such a type.</exception>
@@ -46,21 +50,20 @@ internal sealed class DeclaredContracts(ActorsBuilder declared, ActorSystem syst
 
     private IEnumerable<Contract> OfMachines()
     {
-        var settings = NodePlan.Of(system).Settings;
         IEnumerable<(string Name, Func<object> Create)> machines =
         [
             .. from each in settings?.Groups ?? [] select (each.Id.Value, (Func<object>)each.StateMachine),
             .. from each in settings?.Keyspaces ?? [] select (each.Name, (Func<object>)each.StateMachine),
-            .. from each in FeatureGroup.AllOf(system)
+            .. from each in featureGroups
                where each.Machine.IsAssignableTo(typeof(IEmitsEffects)) && !Library.Contains(each.Machine.Assembly)
-               select (each.Name, (Func<object>)(() => each.Create(system))),
+               select (each.Name, each.Create),
         ];
         var held = machines.SelectMany(machine => Guarded(machine.Name, () =>
             machine.Create() is IEmitsEffects typed ? MachineContracts.Of(machine.Name, typed) : []));
 
         // A client has only the commands of the groups that it calls.
         var called =
-            from each in settings is null ? IHostedNode.Of(system).GroupKeys.ToList() : []
+            from each in settings is null ? calledGroups().ToList() : []
             where each.Value.Codec is not null
             let command = each.Key.GenericTypeArguments[0]
             from contract in Guarded(

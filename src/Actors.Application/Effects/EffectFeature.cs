@@ -51,39 +51,39 @@ internal class EffectFeature : NodeFeature
 
     protected ConfigurationException Wrong(string flaw) => new($"the effect handler for '{_name}': {flaw}");
 
-    protected virtual (Type Effect, Type Command, IValueCodec Codec) ContractOf(ActorSystem system)
+    protected virtual (Type Effect, Type Command, IValueCodec Codec) ContractOf(HostParts parts)
     {
-        if (IHostedNode.Of(system).Node is not DiskNode node)
+        if (parts.Host.Node is not DiskNode node)
             throw Wrong("a client node holds no effects: add the handler to the nodes with a disk");
-        var machine = MachineOf(system, node, _name) ?? throw Wrong("there is no such group or keyspace: check the name");
+        var machine = MachineOf(parts, node, _name) ?? throw Wrong("there is no such group or keyspace: check the name");
         return machine is IEmitsEffects { Contract: ({ } effect, var command, var codec) }
             ? (effect, command, codec)
             : throw Wrong($"{machine.GetType().Name} emits no effects: give its base class the type of the effects as a third one");
     }
 
     /// <summary>Null when the name has a handler already.</summary>
-    protected virtual EffectWorker? StartWorker(ActorSystem system, Func<EffectOffer, CancellationToken, Task<byte[]>> handle) =>
-        ((DiskNode)IHostedNode.Of(system).Node).AddEffectHandler(_name, Settings, handle, Logging.GetLogger(system, Handler));
+    protected virtual EffectWorker? StartWorker(HostParts parts, Func<EffectOffer, CancellationToken, Task<byte[]>> handle) =>
+        ((DiskNode)parts.Host.Node).AddEffectHandler(_name, Settings, handle, Logging.GetLogger(parts.System, Handler));
 
-    private void Start(ActorSystem system)
+    private void Start(HostParts parts)
     {
-        var (effect, command, codec) = ContractOf(system);
+        var (effect, command, codec) = ContractOf(parts);
         var types = (Type[])[typeof(IEffectHandler<,>).MakeGenericType(effect, command), typeof(IEffectHandler<>).MakeGenericType(effect)];
         if (!Array.Exists(types, Handler.IsAssignableTo))
             throw Wrong($"{Handler.Name} must implement IEffectHandler<{effect.Name}> or IEffectHandler<{effect.Name}, {command.Name}>");
 
-        var services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
+        var services = DependencyResolver.For(parts.System).Resolver.GetService<IServiceProvider>();
         var scopes = services.GetRequiredService<IServiceScopeFactory>();
         var threads = new HandlerScheduler(int.CreateSaturating((long)Settings.MaxConcurrency + ExtraThreads), ThreadIdleTimeout);
         var calls = (ICalls)Activator.CreateInstance(typeof(Calls<,>).MakeGenericType(effect, command), Handler, scopes, codec, threads)!;
-        var worker = StartWorker(system, calls.HandleAsync) ?? throw Wrong("it appears twice: keep one");
-        NodeLifecycle.Of(system).OnStop(NodeStage.Active, $"effects-{_name}", () => worker.StopAsync(DrainLimit));
+        var worker = StartWorker(parts, calls.HandleAsync) ?? throw Wrong("it appears twice: keep one");
+        parts.Lifecycle.OnStop(NodeStage.Active, $"effects-{_name}", () => worker.StopAsync(DrainLimit));
     }
 
-    private static object? MachineOf(ActorSystem system, ClusterNode node, string name)
+    private static object? MachineOf(HostParts parts, ClusterNode node, string name)
     {
-        if (FeatureGroup.AllOf(system).Find(group => group.Name == name) is { } feature)
-            return feature.Create(system);
+        if (parts.FeatureGroups.Find(group => group.Name == name) is { } feature)
+            return feature.Create();
         if (node.Replication.FindKeyspace(name) is Keyspace { Settings: { } keyspace })
             return keyspace.StateMachine();
         return Name.IsValid(name) ? node.SettingsOf(new GroupId(name))?.StateMachine() : null;

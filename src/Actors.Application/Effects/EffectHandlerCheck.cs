@@ -28,12 +28,12 @@ internal sealed class EffectHandlerCheck(ActorsBuilder declared) : NodeFeature
             .Intersect(machines).Select(UnhandledEffects.LineOfStateMachine);
     }
 
-    private void Start(ExtendedActorSystem system)
+    private void Start(HostParts parts)
     {
         var entities = declared.Durable.Values
-            .Where(entity => entity.Class.EffectType is not null && !EntityHost.Of(system).EffectOwners.Contains(entity.Name)).ToList();
-        var kind = NodePlan.Of(system).Kind;
-        var machines = kind is NodeKind.Client ? [] : MachinesWithoutHandler(ReplicationExtension.Of(system));
+            .Where(entity => entity.Class.EffectType is not null && !parts.Entities.EffectOwners.Contains(entity.Name)).ToList();
+        var kind = parts.Plan.Kind;
+        var machines = kind is NodeKind.Client ? [] : MachinesWithoutHandler(parts.Disk);
         List<string> names = [.. entities.Select(entity => entity.Name), .. machines];
         if (names.Count == 0)
             return;
@@ -43,22 +43,22 @@ internal sealed class EffectHandlerCheck(ActorsBuilder declared) : NodeFeature
                 $"nothing would carry out the effects of '{name}': call AddEffectHandler<YourHandler>(\"{name}\")")));
         }
 
-        var host = IHostedNode.Of(system);
-        var log = Logging.GetLogger(system, typeof(EffectHandlerCheck));
+        var host = parts.Host;
+        var log = Logging.GetLogger(parts.System, typeof(EffectHandlerCheck));
         host.Node.Jobs.Repeat("look for effects without a handler", Pause, async stop =>
         {
             // Before it is up, a member does not know the roles of the others.
-            var knowsMembers = entities.Count > 0 && Cluster.Get(system).SelfMember.Status is MemberStatus.Up;
+            var knowsMembers = entities.Count > 0 && Cluster.Get(parts.System).SelfMember.Status is MemberStatus.Up;
             HashSet<string> lines = [.. await FindWaitingAsync(host, machines, stop).ConfigureAwait(false)];
             if (knowsMembers)
-                lines.UnionWith(await UnhandledEffects.OfEntitiesAsync(system, entities, stop).ConfigureAwait(false));
+                lines.UnionWith(await UnhandledEffects.OfEntitiesAsync(parts.Entities, entities, stop).ConfigureAwait(false));
             foreach (var line in lines.Except(_logged))
                 log.Error("{0}", line);
             _logged = lines;
         });
     }
 
-    private static List<string> MachinesWithoutHandler(ReplicationExtension host)
+    private static List<string> MachinesWithoutHandler(HostedDiskNode host)
     {
         var groups = host.Settings.Groups.Concat(host.FeatureGroups).Select(group => (Name: group.Id.Value, Create: group.StateMachine));
         var keyspaces = host.Settings.Keyspaces.Select(keyspace => (keyspace.Name, Create: keyspace.StateMachine));

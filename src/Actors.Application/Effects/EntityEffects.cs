@@ -25,12 +25,12 @@ internal sealed class EntityEffects(Type handler, HostedClass entity, EffectSett
 
     public override void Configure(AkkaConfigurationBuilder akka) => NodeRole.Add(akka, DueFeed.RoleOf(DueKind.Effect, entity.Name));
 
-    protected override (Type Effect, Type Command, IValueCodec Codec) ContractOf(ActorSystem system)
+    protected override (Type Effect, Type Command, IValueCodec Codec) ContractOf(HostParts parts)
     {
         var effect = entity.Class.EffectType ?? throw Wrong($"{entity.Class.Type.Name} emits no effects: use Entity<TState, TEffect>");
         var results = Handler.GetInterfaces().Where(each => each.GenericTypeArguments is [var first, _] && first == effect);
         var result = results.FirstOrDefault()?.GenericTypeArguments[1] ?? typeof(object);
-        var host = EntityHost.Of(system);
+        var host = parts.Entities;
         var mayBeHandled = UnionType.CasesOf(result).SelectMany(host.Upgrades.ChainFrom)
             .Any(type => entity.Class.Messages.Any(message => message.IsAssignableTo(type) || type.IsAssignableTo(message)));
         return mayBeHandled
@@ -38,21 +38,21 @@ internal sealed class EntityEffects(Type handler, HostedClass entity, EffectSett
             : throw Wrong($"{entity.Class.Type.Name} has no handler for its result: implement IHandles<{result.Name}>");
     }
 
-    protected override EffectWorker? StartWorker(ActorSystem system, Func<EffectOffer, CancellationToken, Task<byte[]>> handle)
+    protected override EffectWorker? StartWorker(HostParts parts, Func<EffectOffer, CancellationToken, Task<byte[]>> handle)
     {
-        var host = EntityHost.Of(system);
+        var host = parts.Entities;
         if (!host.EffectOwners.Add(entity.Name))
             return null;
-        var node = IHostedNode.Of(system).Node;
-        var failures = new ExceptionLog(NodePlatform.Of(system).Clock, Logging.GetLogger(system, Handler));
-        var parts = new EffectParts(entity.Name, Settings, (offer, stop) => HandleStampedAsync(handle, offer, stop))
+        var node = parts.Host.Node;
+        var failures = new ExceptionLog(parts.Clock, Logging.GetLogger(parts.System, Handler));
+        var effects = new EffectParts(entity.Name, Settings, (offer, stop) => HandleStampedAsync(handle, offer, stop))
         {
             Node = node.Id,
             Time = node.Time,
             OwnerOf = (group, _) => node.ClientOf(group).Operations,
             LogFailure = (offer, failure) => failures.WriteOfEffect(entity.Name, offer.Attempts + 1, failure),
         };
-        var worker = new EffectWorker(parts, node.Jobs.Part(), Random.Shared);
+        var worker = new EffectWorker(effects, node.Jobs.Part(), Random.Shared);
         DueFeed.Start(host, DueKind.Effect, entity.Name, (journal, id, stop) => OfferAsync(worker, journal, id, stop));
         return worker;
     }

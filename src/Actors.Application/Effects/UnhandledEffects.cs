@@ -15,12 +15,12 @@ internal static class UnhandledEffects
     private static readonly TimeSpan Limit = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A line for each class that has such effects.</summary>
-    public static async Task<List<string>> OfEntitiesAsync(ActorSystem system, IEnumerable<HostedClass> entities, CancellationToken stop)
+    public static async Task<List<string>> OfEntitiesAsync(EntityHost host, IEnumerable<HostedClass> entities, CancellationToken stop)
     {
         List<string> lines = [];
-        foreach (var entity in entities.Where(entity => entity.Class.EffectType is not null && !HasHandler(system, entity)))
+        foreach (var entity in entities.Where(entity => entity.Class.EffectType is not null && !HasHandler(host.System, entity)))
         {
-            if (await HasEffectsAsync(system, entity, stop).ConfigureAwait(false))
+            if (await HasEffectsAsync(host, entity, stop).ConfigureAwait(false))
                 lines.Add($"the effects of '{entity.Name}' have no handler: call AddEffectHandler on a member");
         }
 
@@ -47,9 +47,9 @@ internal static class UnhandledEffects
         return cluster.SelfRoles.Contains(role) || cluster.State.Members.Any(member => member.HasRole(role));
     }
 
-    private static async Task<bool> HasEffectsAsync(ActorSystem system, HostedClass entity, CancellationToken stop)
+    private static async Task<bool> HasEffectsAsync(EntityHost host, HostedClass entity, CancellationToken stop)
     {
-        if (EntityHost.Of(system).Journal.Known is not { } groups)
+        if (host.Journal.Known is not { } groups)
             return false;
         var list = DueList.PrefixOf(DueKind.Effect, entity.Name);
         var reads = groups.Within(Limit).Unchecked.Select(journal => journal.Entities.ReadDueAsync(list, after: []));

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Membership;
@@ -13,7 +14,8 @@ namespace Actors.Persistence.Failover;
 /// It has no mailbox, so it runs on the thread of Akka's publisher. Akka removes a member only after all others have seen it down, or
 /// exiting and unreachable. So <see cref="Dropped"/> has returned before a coordinator or singleton of this process hears of the removal.
 /// </remarks>
-internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, PortProbes probes) : MinimalActorRef, IMembers
+internal sealed class AkkaMembers(ExtendedActorSystem system, ClusterNode node, GroupId journal, PortProbes probes)
+    : MinimalActorRef, IMembers
 {
     /// <summary>The role of the members that take a lease.</summary>
     public const string Role = "actors-fast-failover";
@@ -41,7 +43,7 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, P
 
     public TimeSpan Margin => ((RosterDowning)_cluster.DowningProvider).Resolver.DownRemovalMargin;
 
-    public ReplicaPlacement Placement { get; } = new(() => IHostedNode.Of(system).Node.Metadata);
+    public ReplicaPlacement Placement { get; } = new(() => node.Metadata);
 
     public TimeSpan GossipInterval => new(Math.Max(_cluster.Settings.GossipInterval.Ticks, _cluster.Settings.LeaderActionsInterval.Ticks));
 

@@ -1,13 +1,15 @@
 using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Failover;
+using Actors.Timing;
 using Akka.Actor;
 using Akka.Event;
 
 namespace Actors.Persistence.Monitoring;
 
 /// <summary>Follows each eviction from its verdict until the member's shards can start elsewhere. It works only during that time.</summary>
-internal sealed class EvictionTracker(ActorSystem system, IMembers members, Gates gates, ILoggingAdapter log)
+internal sealed class EvictionTracker(
+    IHostedNode host, RegionQueries regions, IMembers members, Gates gates, IClock clock, ILoggingAdapter log)
 {
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(40);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
@@ -19,7 +21,7 @@ internal sealed class EvictionTracker(ActorSystem system, IMembers members, Gate
     private readonly Dictionary<string, string> _names = [];
     private (Roster? Roster, object? Members) _seen;
 
-    public EvictionHistory History { get; } = new(NodePlatform.Of(system).Clock, TimeProvider.System);
+    public EvictionHistory History { get; } = new(clock, TimeProvider.System);
 
     /// <summary>Call it after each answer of the roster, on one thread.</summary>
     public void Observe(Roster roster, Func<string, EvictionCause?> causeOf)
@@ -30,7 +32,7 @@ internal sealed class EvictionTracker(ActorSystem system, IMembers members, Gate
         var before = _seen.Roster;
         _seen = (roster, all);
         foreach (var run in all.Keys.Where(run => before?.VerdictOn(run) is null && !_names.ContainsKey(run)))
-            _names[run] = MemberNames.Of(system, AkkaMembers.AddressOf(run));
+            _names[run] = host.NameOf(AkkaMembers.AddressOf(run));
         foreach (var verdict in roster.Verdicts)
         {
             if (_names.Remove(verdict.Run, out var name) && !verdict.IsOrderly)
@@ -45,15 +47,15 @@ internal sealed class EvictionTracker(ActorSystem system, IMembers members, Gate
     {
         var reason = History.Begin(run, name, cause);
         log.Warning("the member {0} is evicted ({1}): its entities and singletons start elsewhere", name, reason);
-        IHostedNode.Of(system).Node.Jobs.Start($"follow the eviction of {name}", stop => Task.Run(() => FollowAsync(run, stop), stop));
+        host.Node.Jobs.Start($"follow the eviction of {name}", stop => Task.Run(() => FollowAsync(run, stop), stop));
     }
 
     private async Task FollowAsync(string run, CancellationToken stop)
     {
-        var start = NodePlatform.Of(system).Clock.Elapsed;
+        var start = clock.Elapsed;
         while (!await CanShardsStartAsync(run).ConfigureAwait(false))
         {
-            var pause = Precision * (NodePlatform.Of(system).Clock.Elapsed - start);
+            var pause = Precision * (clock.Elapsed - start);
             await Task.Delay(new TimeSpan(Math.Clamp(pause.Ticks, ShortestPause.Ticks, LongestPause.Ticks)), stop).ConfigureAwait(false);
         }
 
@@ -67,6 +69,6 @@ internal sealed class EvictionTracker(ActorSystem system, IMembers members, Gate
             return false;
         var address = AkkaMembers.AddressOf(run);
         var isReplaced = all.Keys.Any(other => AkkaMembers.AddressOf(other) == address);
-        return await MemberMonitor.Of(system).Regions.HaveForgottenAsync(isReplaced ? null : address).ConfigureAwait(false);
+        return await regions.HaveForgottenAsync(isReplaced ? null : address).ConfigureAwait(false);
     }
 }

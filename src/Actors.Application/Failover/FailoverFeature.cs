@@ -12,9 +12,9 @@ internal sealed class FailoverFeature : NodeFeature
 {
     public FailoverFeature(Config config) => FailoverSettings.RequireAkkasMailboxes(config);
 
-    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Persistence, system => FastFailover.Of(system))];
+    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Persistence, parts => _ = parts.Failover)];
 
-    public override IEnumerable<FeatureCheck> HealthChecks => [new("failover", system => FastFailover.Of(system).Health)];
+    public override IEnumerable<FeatureCheck> HealthChecks => [new("failover", parts => parts.Failover.Health)];
 
     public override IEnumerable<AkkaUse> AkkaUses =>
         [MailboxAccess.Use, LateDeallocations.Use, Joins.Use, Reconnects.Use, EarlyTicks.Use, HandOffRepeats.Use, StateWrites.Use];
@@ -23,6 +23,5 @@ internal sealed class FailoverFeature : NodeFeature
     public override void Configure(AkkaConfigurationBuilder akka) =>
         FailoverSettings.AddTo(akka.AddSetup(new Gates(NodePlan.Of(akka).Platform.Clock)).AddSetup(new HeldJoins()));
 
-    public override string? WhyShutOut(ActorSystem system) =>
-        system.HasExtension<FastFailover>() ? FastFailover.Of(system).WhyShutOut : null;
+    public override string? WhyShutOut(HostParts parts) => parts.Existing<FastFailover>()?.WhyShutOut;
 }

@@ -4,6 +4,7 @@ using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Hosting.Platform;
+using Actors.Membership;
 using Actors.Persistence.Monitoring;
 using Actors.Replication;
 using Actors.Timing;
@@ -17,7 +18,7 @@ namespace Actors.Persistence.Failover;
 
 /// <summary>Runs the <see cref="LeaseRenewer"/> of an actor system on its own thread, because the application may fill the pool.</summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "Late events still set it.")]
-internal sealed class FastFailover : IExtension
+internal sealed class FastFailover
 {
     /// <summary>After so many timeouts without a quorum, restarted nodes are admitted at the cost of the unreachable ones.</summary>
     private const int TimeoutsOfOutage = 8;
@@ -43,27 +44,27 @@ internal sealed class FastFailover : IExtension
     private volatile bool _isQuarantined;       // since the last answer
     private volatile bool _hasResigned;
 
-    private FastFailover(ExtendedActorSystem system)
+    public FastFailover(
+        ExtendedActorSystem system, IHostedNode host, NodePlatform platform, GroupId journal, Gates gates, HeldJoins joins,
+        RegionQueries regions, NodeLifecycle lifecycle)
     {
         var timeout = FailoverSettings.CheckedTimeout(system);
-        var (node, gates) = (IHostedNode.Of(system).Node, system.Settings.Setup.Get<Gates>().Value);
+        var node = host.Node;
         (_system, _cluster, _log) = (system, Cluster.Get(system), Logging.GetLogger(system, typeof(FastFailover)));
         _node = node;
-        var platform = NodePlatform.Of(system);
         _clock = platform.Clock;
         _pool = new PoolProbe(_clock);
-        var journal = PersistenceGroups.Of(system).DefaultJournal;
         _probes = new PortProbes(platform, node.Jobs, Matters, () => _wake.Set());
-        _members = new AkkaMembers(system, journal, _probes);
+        _members = new AkkaMembers(system, node, journal, _probes);
         _renewer = new LeaseRenewer(_members, gates, _clock, timeout);
         _reader = node.SeparateClientOf(journal, "roster", _renewer.Times.Client);
         _writer = node.SeparateClientOf(journal, "motions", _renewer.Times.Client);
         _accelerator = new GossipAccelerator(system, node.Jobs);
         _evictions = new Evictions(system, _members, _accelerator);
-        _tracker = new EvictionTracker(system, _members, gates, _log);
+        _tracker = new EvictionTracker(host, regions, _members, gates, _clock, _log);
         Monitor = new FailoverMonitor(_renewer, _members, gates, _tracker.History, _clock, () => Health.Description);
-        var joinPolicy = new JoinPolicy(_renewer, _members, _clock, IHostedNode.Of(system).IsNew);
-        var joinGuard = new JoinGuard(system, joinPolicy, _members, limit => node.ClientOf(journal).StatusAsync(limit));
+        var joinPolicy = new JoinPolicy(_renewer, _members, _clock, host.IsNew);
+        var joinGuard = new JoinGuard(system, joins, _clock, joinPolicy, _members, limit => node.ClientOf(journal).StatusAsync(limit));
         _health = new FailoverHealth(_renewer, gates, _members, joinGuard, _clock, _log);
 
         _members.Dropped += OnDropped;
@@ -72,7 +73,7 @@ internal sealed class FastFailover : IExtension
         node.Jobs.Start("join the Akka cluster", joinGuard.RunAsync);
         if (platform.HasRealTime)
             ProcessorWaits.Watch();
-        NodeLifecycle.Of(system).OnStop(NodeStage.Persistence, "resign", ResignAsync);
+        lifecycle.OnStop(NodeStage.Persistence, "resign", ResignAsync);
         new Thread(Run) { IsBackground = true, Name = "fast failover" }.Start();
     }
 
@@ -96,8 +97,6 @@ internal sealed class FastFailover : IExtension
         _members.All.Count > 0 && _renewer.Roster?.RowOf(_members.Self).IsEnrolled is false && _renewer.Strangers.Any();
 
     private bool IsOver => _renewer.HasEnded || _cluster.IsTerminated;
-
-    public static FastFailover Of(ActorSystem system) => system.WithExtension<FastFailover, Id>();
 
     private bool Matters(Address address) => _members.All.Keys.Concat(_renewer.Strangers).Select(AkkaMembers.AddressOf).Contains(address);
 
@@ -232,10 +231,5 @@ internal sealed class FastFailover : IExtension
         var resignation = _renewer.End();
         if (!IsCutOff && _renewer.Roster is { } roster && roster.VerdictOn(_members.Self) is null)
             await _writer.SubmitAsync(resignation.ToCommand(), StopLimit).ConfigureAwait(false);
-    }
-
-    private sealed class Id : ExtensionIdProvider<FastFailover>
-    {
-        public override FastFailover CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Replication;
+using Actors.Timing;
 using Akka.Actor;
 using Akka.Cluster;
 using static Actors.Wire.AkkaInternals;
@@ -11,7 +12,8 @@ namespace Actors.Persistence.Failover;
 /// <summary>Carries the <see cref="JoinPolicy"/> out in Akka, until this process is a member.</summary>
 /// <param name="survey">Asks the replicas of the journal for their status.</param>
 internal sealed class JoinGuard(
-    ActorSystem system, JoinPolicy policy, IMembers members, Func<TimeSpan, Task<IReadOnlyList<ReplicaStatus>>> survey)
+    ActorSystem system, HeldJoins joins, IClock clock, JoinPolicy policy, IMembers members,
+    Func<TimeSpan, Task<IReadOnlyList<ReplicaStatus>>> survey)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan AskInterval = TimeSpan.FromSeconds(1);
@@ -24,7 +26,6 @@ internal sealed class JoinGuard(
     private static readonly TimeSpan ClockStep = TimeSpan.FromSeconds(1);
 
     private readonly Cluster _cluster = Cluster.Get(system);
-    private readonly HeldJoins _joins = system.Settings.Setup.Get<HeldJoins>().Value;
     private readonly Dictionary<string, TimeSpan> _pingAt = [];
     private readonly ConcurrentDictionary<string, bool> _reached = [];
     private Task<IReadOnlyList<ReplicaStatus>>? _survey;
@@ -40,17 +41,17 @@ internal sealed class JoinGuard(
     /// <summary>True when the wait is longer than a usual start needs.</summary>
     public bool IsStuck { get; private set; }
 
-    private TimeSpan Now => NodePlatform.Of(system).Clock.Elapsed;
+    private TimeSpan Now => clock.Elapsed;
 
     /// <summary>It changes only with the error of the wall clock.</summary>
-    private DateTimeOffset ClockOrigin => NodePlatform.Of(system).Clock.UtcNow - Now;
+    private DateTimeOffset ClockOrigin => clock.UtcNow - Now;
 
     public async Task RunAsync(CancellationToken stop)
     {
-        _joins.Claim();
+        joins.Claim();
         for (; members.All.Count == 0 && !_cluster.IsTerminated; await Task.Delay(Interval, stop).ConfigureAwait(false))
         {
-            if ((_joins.Wanted(_cluster) ?? StalledJoin()) is { } address)
+            if ((joins.Wanted(_cluster) ?? StalledJoin()) is { } address)
                 Review(address);
         }
 
@@ -69,7 +70,7 @@ internal sealed class JoinGuard(
         if (Obstacle is null)
         {
             _lastJoin = (wanted, ClockOrigin);
-            _joins.Allow(_cluster, wanted);
+            joins.Allow(_cluster, wanted);
             _redirectAt = Now + RedirectInterval;
         }
         else if (Now >= _redirectAt && policy.SeedsInPlaceOf(target) is [_, ..] seeds)

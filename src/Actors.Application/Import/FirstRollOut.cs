@@ -9,11 +9,11 @@ namespace Actors.Persistence.Import;
 
 /// <summary>Admits a process whose journal does not exist yet. It cannot answer before the last node has the new program.</summary>
 /// <remarks>Silence admits nobody: a node that has lost its folder looks new, although its journal may have switched.</remarks>
-internal sealed class FirstRollOut(ActorSystem system, SqlImportOptions options, SqlAdmission admission)
+internal sealed class FirstRollOut(
+    ActorSystem system, IHostedNode host, ProcessReports reports, SqlImportOptions options, SqlAdmission admission)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    private readonly IHostedNode _host = IHostedNode.Of(system);
     private readonly GroupId _group = new(options.Group);
 
     public async Task RunAsync(CancellationToken stop)
@@ -28,14 +28,14 @@ internal sealed class FirstRollOut(ActorSystem system, SqlImportOptions options,
 
     private async Task<bool> LacksJournalAsync()
     {
-        var root = _host.Node.Root?.Local;
+        var root = host.Node.Root?.Local;
         var isCopyCurrent = root is { IsRegistered: true, Copy.Cluster.IsSettled: true };
-        if (root is { MayAwaitRestore: true } || !_host.Node.Metadata.MayBegin(_group))
+        if (root is { MayAwaitRestore: true } || !host.Node.Metadata.MayBegin(_group))
             return false;
 
         // The metadata group does not record the bootstrap of a lossy group.
         if (root is { KnowsOfCluster: true })
-            return isCopyCurrent && _host.Node.SettingsOf(_group) is { IsLossy: false };
+            return isCopyCurrent && host.Node.SettingsOf(_group) is { IsLossy: false };
         return await HasMemberWithoutPackagesAsync().ConfigureAwait(false);
     }
 
@@ -47,7 +47,7 @@ internal sealed class FirstRollOut(ActorSystem system, SqlImportOptions options,
         var cluster = Cluster.Get(system);
         var alike = cluster.State.Members
             .Where(member => member.Roles.IsSubsetOf(cluster.SelfRoles) && !member.Roles.Overlaps(options.RolesWithoutSql));
-        var answers = await Task.WhenAll(alike.Select(member => ProcessReports.TryAskAsync(system, member.Address))).ConfigureAwait(false);
+        var answers = await Task.WhenAll(alike.Select(member => reports.TryAskAsync(member.Address))).ConfigureAwait(false);
         return answers.Any(answer => answer.HasAnswered && answer.Report?.Sql is null);
     }
 }

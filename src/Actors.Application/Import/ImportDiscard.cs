@@ -1,4 +1,3 @@
-using Actors.Hosting.Journals;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Akka.Actor;
@@ -13,11 +12,9 @@ internal static class ImportDiscard
     public static string CommandFor(string group) =>
         group == PluginSettings.FirstGroup ? "'actors journal discard-import'" : $"'actors journal discard-import --journal {group}'";
 
-    /// <inheritdoc cref="IJournalFeature.DiscardImport"/>
-    public static Task<DiscardedImport>? Start(ActorSystem system, string group, long? confirmed) =>
-        PersistenceGroups.Of(system).FindJournal(group) is { } journal ? RunAsync(system, new ImportTarget(journal), confirmed) : null;
-
-    private static async Task<DiscardedImport> RunAsync(ActorSystem system, ImportTarget journal, long? confirmed)
+    /// <param name="confirmed">The number of the journal's events, as the operator has given it.</param>
+    /// <exception cref="OperationFailedException">It is refused, or the group does not answer.</exception>
+    public static async Task<DiscardedImport> RunAsync(ImportTarget journal, long? confirmed, SwitchGuard guard, ILoggingAdapter log)
     {
         var group = journal.Client.Group.Id.Value;
         var layout = await journal.Client.LayoutAsync().ConfigureAwait(false);
@@ -29,7 +26,7 @@ internal static class ImportDiscard
             .ConfigureAwait(false);
         if (layout.Import is ImportPhase.Switched)
         {
-            if (await SwitchGuard.IsJournalInUseAsync(system, group).ConfigureAwait(false))
+            if (await guard.IsJournalInUseAsync(group).ConfigureAwait(false))
                 throw Refused("is in use: first start all processes with WithSqlPersistence, and without Switch = true");
             if (confirmed != events)
             {
@@ -40,7 +37,7 @@ internal static class ImportDiscard
         }
 
         await journal.Client.SubmitAsync(DiscardCommand.Of(layout.Import, lastPlace)).ConfigureAwait(false);
-        system.Log.Warning("an operator has discarded the import of the journal '{0}', with {1} events", group, events);
+        log.Warning("an operator has discarded the import of the journal '{0}', with {1} events", group, events);
         return new DiscardedImport(events);
 
         OperationFailedException Refused(string reason) => new(Outcome.Failed, $"the journal '{group}' {reason}");

@@ -1,4 +1,4 @@
-namespace Actors.Hosting.Journals;
+namespace Actors.Persistence;
 
 /// <summary>The result of comparing a database with the journal that has imported it.</summary>
 /// <param name="Difference">The first one; null when both sides are equal.</param>

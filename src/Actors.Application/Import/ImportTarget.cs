@@ -1,5 +1,4 @@
 using System.Text;
-using Actors.Hosting.Journals;
 using Actors.Wire;
 
 namespace Actors.Persistence.Import;

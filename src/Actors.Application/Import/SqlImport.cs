@@ -1,6 +1,5 @@
 using System.Data.Common;
 using Actors.Hosting;
-using Actors.Hosting.Journals;
 using Actors.Hosting.Monitoring;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -23,7 +22,8 @@ internal sealed class SqlImport
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(1);
 
     private readonly TimeProvider _time = TimeProvider.System;
-    private readonly ActorSystem _system;
+    private readonly SwitchGuard _guard;
+    private readonly FirstRollOut? _firstRollOut;
     private readonly ImportPlan _plan;
     private readonly JournalGroups _groups;
     private readonly SqlSource _sql;
@@ -38,12 +38,15 @@ internal sealed class SqlImport
     private (long Beats, long At)? _heard;
 
     /// <param name="otherJournals">The SQL journals that no import reads.</param>
-    public SqlImport(ActorSystem system, ImportPlan plan, JournalGroups groups, IReadOnlyList<string> otherJournals)
+    public SqlImport(
+        ActorSystem system, IHostedNode host, ProcessReports reports, SwitchGuard guard, ImportPlan plan, JournalGroups groups,
+        IReadOnlyList<string> otherJournals)
     {
-        (_system, _plan, _groups, _log) = (system, plan, groups, Logging.GetLogger(system, typeof(SqlImport)));
+        (_guard, _plan, _groups, _log) = (guard, plan, groups, Logging.GetLogger(system, typeof(SqlImport)));
         _sql = plan.Open(system.Settings.Config, _time);
-        Node = IHostedNode.Of(system).Node.Id is { IsNone: false } node ? node.Value : "a client node";
+        Node = host.Node.Id is { IsNone: false } node ? node.Value : "a client node";
         _admission = plan.Options.Switch ? null : new SqlAdmission(system, plan);
+        _firstRollOut = _admission is null ? null : new FirstRollOut(system, host, reports, plan.Options, _admission);
         _progress = new ImportProgress(plan.Options, otherJournals, _sql.Timeouts, _time, _log);
         _watch = new SqlWatch(_sql, _time);
         _retries = new WorkPacing(_time, TimeSpan.FromSeconds(1), factor: 2);
@@ -66,7 +69,7 @@ internal sealed class SqlImport
         jobs.Repeat($"keep the import of {_plan.Options.Source.Journal}", BeatPause, _ => BeatAsync());
         if (_admission is null)
             return;
-        jobs.Start($"look for the journal {_plan.Options.Group}", new FirstRollOut(_system, _plan.Options, _admission).RunAsync);
+        jobs.Start($"look for the journal {_plan.Options.Group}", _firstRollOut!.RunAsync);
         jobs.Repeat($"ask whether {_plan.Options.Group} has switched", BeatPause, async _ =>
             await _admission.ReviewAsync(await TargetAsync().ConfigureAwait(false)).ConfigureAwait(false));
     }
@@ -216,7 +219,7 @@ internal sealed class SqlImport
     /// <returns>False while a member may write to SQL.</returns>
     private async Task<bool> TrySwitchAsync(ImportRun run, CancellationToken stop)
     {
-        var obstacle = await SwitchGuard.FindObstacleAsync(_system, _plan.Options).ConfigureAwait(false);
+        var obstacle = await _guard.FindObstacleAsync(_plan.Options).ConfigureAwait(false);
         _progress.Obstacle = obstacle;
         _sql.Rate.IsLifted = obstacle is null;
         if (obstacle is not null)
@@ -224,7 +227,7 @@ internal sealed class SqlImport
         _progress.End = await run.EndAsync(stop).ConfigureAwait(false);
         var totals = await run.CatchUpAsync(stop).ConfigureAwait(false);
         _progress.Succeed();
-        if (totals is { } equal && await SwitchGuard.FindObstacleAsync(_system, _plan.Options).ConfigureAwait(false) is null)
+        if (totals is { } equal && await _guard.FindObstacleAsync(_plan.Options).ConfigureAwait(false) is null)
         {
             await run.SwitchAsync(equal).ConfigureAwait(false);
             (_progress.State, _sql.Rate.IsLifted) = (run.State, false);

@@ -7,10 +7,10 @@ using Akka.Cluster;
 namespace Actors.Persistence.Import;
 
 /// <summary>Asks the other processes whether they use the database of an import, or its journal.</summary>
-internal static class SwitchGuard
+internal sealed class SwitchGuard(ExtendedActorSystem system, IHostedNode host, ProcessReports processes, PersistenceGroups journals)
 {
     /// <returns>Why the switch must wait; null when it need not.</returns>
-    public static async Task<string?> FindObstacleAsync(ActorSystem system, SqlImportOptions options)
+    public async Task<string?> FindObstacleAsync(SqlImportOptions options)
     {
         var cluster = MemberMonitor.IsMember(system) ? Cluster.Get(system) : null;
         var all = cluster?.State.Members.ToList() ?? [];
@@ -18,7 +18,7 @@ internal static class SwitchGuard
             return "this node has not joined the Akka cluster yet";
         var members = all.Where(member => member.Status is not MemberStatus.Down && !member.Roles.Overlaps(options.RolesWithoutSql))
             .Select(member => member.Address).ToHashSet();
-        var others = members.Union(NodesOf(system)).Except([((ExtendedActorSystem)system).Provider.DefaultAddress]);
+        var others = members.Union(Nodes()).Except([system.Provider.DefaultAddress]);
         var answers = await Task.WhenAll(others.Select(AskAsync)).ConfigureAwait(false);
         if (NamesOf(answers.Where(answer => answer.Sql?.Plugins.Any(IsSource) is true)) is { Length: > 0 } onSql)
             return $"SQL is still in use on {onSql}: stop all nodes, and start them with Switch = true";
@@ -29,27 +29,27 @@ internal static class SwitchGuard
         bool IsSource(string plugin) => plugin == options.Source.Journal || plugin == options.Source.SnapshotStore;
 
         async Task<(Address At, SqlReport? Sql)> AskAsync(Address address) =>
-            (address, (await ProcessReports.AskAsync(system, address).ConfigureAwait(false))?.Sql);
+            (address, (await processes.AskAsync(address).ConfigureAwait(false))?.Sql);
 
         string NamesOf(IEnumerable<(Address At, SqlReport? Sql)> some) =>
-            string.Join(", ", some.Select(answer => MemberNames.Of(system, answer.At)).Order(StringComparer.Ordinal));
+            string.Join(", ", some.Select(answer => host.NameOf(answer.At)).Order(StringComparer.Ordinal));
     }
 
     /// <summary>True when the journal is the default one here, or stands for SQL in a process that answers.</summary>
-    public static async Task<bool> IsJournalInUseAsync(ActorSystem system, string group)
+    public async Task<bool> IsJournalInUseAsync(string group)
     {
-        if (PersistenceGroups.Of(system).IsDefault(group))
+        if (journals.IsDefault(group))
             return true;
         var members = MemberMonitor.IsMember(system) ? Cluster.Get(system).State.Members.Select(member => member.Address) : [];
-        var all = members.Append(((ExtendedActorSystem)system).Provider.DefaultAddress).Union(NodesOf(system));
-        var reports = await Task.WhenAll(all.Select(address => ProcessReports.AskAsync(system, address))).ConfigureAwait(false);
+        var all = members.Append(system.Provider.DefaultAddress).Union(Nodes());
+        var reports = await Task.WhenAll(all.Select(processes.AskAsync)).ConfigureAwait(false);
         return reports.SelectMany(report => report?.Sql?.Imports ?? []).Where(import => import.Journal == group)
             .Any(import => import.State is ImportStates.Switching or ImportStates.Switched or ImportStates.Diverged);
     }
 
     // A node that was not stopped may have an Akka cluster of its own. One that is down does not answer, and cannot write.
-    private static IEnumerable<Address> NodesOf(ActorSystem system) => IHostedNode.Of(system) is ReplicationExtension host
-        ? host.Node.Nodes.Where(node => !host.Peers.HasClosed(node)).Select(host.Peers.Find).OfType<Address>()
+    private IEnumerable<Address> Nodes() => host is HostedDiskNode disk
+        ? disk.Node.Nodes.Where(node => !disk.Peers.HasClosed(node)).Select(disk.Peers.Find).OfType<Address>()
         : [];
 
     private static bool IsUp(Member member) => member.Status is MemberStatus.Up or MemberStatus.WeaklyUp;

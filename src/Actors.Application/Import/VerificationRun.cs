@@ -1,5 +1,4 @@
 using System.Globalization;
-using Actors.Hosting.Journals;
 
 namespace Actors.Persistence.Import;
 

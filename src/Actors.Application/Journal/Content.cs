@@ -1,4 +1,3 @@
-using Actors.Hosting.Journals;
 using Actors.Wire;
 
 namespace Actors.Persistence;

@@ -1,5 +1,4 @@
 using System.Text;
-using Actors.Hosting.Journals;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Import;
 using Actors.Persistence.Projections;

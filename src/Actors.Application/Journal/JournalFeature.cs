@@ -1,5 +1,4 @@
 using Actors.Hosting;
-using Actors.Hosting.Journals;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Import;
 using Actors.Persistence.Members;
@@ -19,7 +18,7 @@ namespace Actors.Persistence;
 /// <summary>Makes replicated groups the journal and the snapshot store of the persistent actors.</summary>
 /// <param name="group">Changes the settings that each group has at first.</param>
 /// <param name="keepsShardingStore">True leaves remembered entities in Akka's default store.</param>
-internal sealed class JournalFeature(Func<GroupSettings, GroupSettings>? group, bool keepsShardingStore) : NodeFeature, IJournalFeature
+internal sealed class JournalFeature(Func<GroupSettings, GroupSettings>? group, bool keepsShardingStore) : NodeFeature
 {
     private const string Sharding = "akka.cluster.sharding";
     private const string Store = "remember-entities-store";
@@ -32,7 +31,7 @@ internal sealed class JournalFeature(Func<GroupSettings, GroupSettings>? group, 
 
     public Func<GroupSettings, GroupSettings> Group => group ?? (same => same);
 
-    public Func<IStateMachine> Machine => () => new JournalMachine();
+    public override IEnumerable<Func<IStateMachine>> Machines => [() => new JournalMachine()];
 
     /// <summary>Chosen by <see cref="Configure"/>, because the choice depends on the HOCON so far.</summary>
     public DefaultPlugins Plugins { get; private set; } = null!;
@@ -44,26 +43,21 @@ internal sealed class JournalFeature(Func<GroupSettings, GroupSettings>? group, 
     public override void Configure(AkkaConfigurationBuilder akka)
     {
         var isOpen = !SetsStore(akka.Hocon());
-        (_remembersEntities, _hasAkkasStore) = (isOpen && !keepsShardingStore, isOpen && keepsShardingStore);
+        _remembersEntities = isOpen && !keepsShardingStore;
+        _hasAkkasStore = isOpen && keepsShardingStore;
         if (_remembersEntities)
             akka.AddHocon($"{Sharding}.{Store} = eventsourced", HoconAddMode.Prepend);
         Plugins = new DefaultPlugins(akka);
         akka.AddHocon(Defaults, HoconAddMode.Append);
     }
 
-    public override string? WhyShutOut(ActorSystem system) => SqlImports.Of(system).Refusal();
+    public override string? WhyShutOut(HostParts parts) => parts.Imports.Refusal();
 
-    public IReadOnlyList<IJournalView> FindViews(ActorSystem system) => JournalView.AllOf(system);
-
-    public Task<MemberReport?> ReportMemberAsync(ActorSystem system) => MemberMonitor.ReportAsync(system);
-
-    public SqlReport ReportSql(ActorSystem system) => SqlImports.Of(system).Report();
-
-    public Task<ImportVerification>? VerifyImport(ActorSystem system, string journal, CancellationToken stop) =>
-        SqlImports.Of(system).Find(journal)?.VerifyAsync(stop);
-
-    public Task<DiscardedImport>? DiscardImport(ActorSystem system, string journal, long? confirmed) =>
-        ImportDiscard.Start(system, journal, confirmed);
+    public override async Task<ProcessReport> AddToReportAsync(HostParts parts, ProcessReport report) => report with
+    {
+        Member = parts.IsMember ? await parts.Member.ReportAsync().ConfigureAwait(false) : null,
+        Sql = parts.Imports.Report(),
+    };
 
     /// <summary>True when the application has set where sharding remembers entities. Akka's defaults do not count.</summary>
     private static bool SetsStore(Config config)
@@ -78,24 +72,26 @@ internal sealed class JournalFeature(Func<GroupSettings, GroupSettings>? group, 
         return false;
     }
 
-    private void StandBy(ActorSystem system)
+    private void StandBy(HostParts parts)
     {
-        if (!MemberMonitor.IsMember(system))
+        if (!parts.IsMember)
             return;
-        AkkaCheck.Of(system).Require(AkkaInternals.RegionPlugins.ForStandby);
-        StandbyCoordinators.Of(system).Start();
+        parts.AkkaCheck.Require(AkkaInternals.RegionPlugins.ForStandby);
+        var jobs = parts.Host.Node.Jobs;
+        parts.Standby.Start(jobs);
+        var lifetime = DependencyResolver.For(parts.System).Resolver.GetService<IHostApplicationLifetime>();
         if (_hasAkkasStore)
-            new RememberedEntityCheck(system, DependencyResolver.For(system).Resolver.GetService<IHostApplicationLifetime>()).Start();
+            new RememberedEntityCheck(parts.System, parts.JournalViews, lifetime).Start(jobs);
     }
 
-    private void Start(ActorSystem system)
+    private void Start(HostParts parts)
     {
         const string Line = "{0}.{1} = eventsourced: sharding remembers entities in the replicated journal, also while all nodes are down";
-        Plugins.Log(system);
-        PersistenceGroups.Of(system).StartPlugins();     // the other nodes need these replicas
-        if (MemberMonitor.IsMember(system))
-            MemberMeter.Start(system);
+        Plugins.Log(parts.System);
+        parts.Journals.StartPlugins();     // the other nodes need these replicas
+        if (parts.IsMember)
+            new MemberMeter(parts.System, parts.Host, parts.Member, parts.Reports).Start();
         if (_remembersEntities)
-            system.Log.Info(Line, Sharding, Store);
+            parts.System.Log.Info(Line, Sharding, Store);
     }
 }

@@ -12,9 +12,8 @@ using Akka.Serialization;
 namespace Actors.Persistence;
 
 /// <summary>Turns events and snapshots into bytes and back, with the serializers of the actor system.</summary>
-/// <param name="system">The actor system.</param>
 /// <param name="serializer">The name of the serializer for types without a binding; null for that of <c>System.Object</c>.</param>
-internal sealed class PayloadCodec(ExtendedActorSystem system, string? serializer)
+internal sealed class PayloadCodec(ExtendedActorSystem system, Declarations declarations, IComparesContracts? contracts, string? serializer)
 {
     /// <summary>In place of a serializer's id: an <see cref="ErasureMark"/>.</summary>
     public const int Erasure = int.MinValue + 1;
@@ -28,9 +27,7 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
     /// <summary>In place of a serializer's id, which old rows of a database lack. The manifest is then the name of a type.</summary>
     private const int ByType = int.MinValue;
 
-    private readonly ValueTrial? _trial = ValueTrial.Of(system);
-    private readonly IComparesContracts? _contracts = NodePlan.Of(system).Find<IComparesContracts>();
-    private readonly bool _requiresNames = system.Settings.Setup.Get<Declarations>() is { HasValue: true, Value.RequiresNames: true };
+    private readonly ValueTrial? _trial = declarations.Trial.IsInUse ? declarations.Trial : null;
 
     /// <summary>The timestamp of an event, from the beginning of its bytes.</summary>
     public static long TimestampOf(ReadOnlyMemory<byte> content) => new ByteReader(content).Int64();
@@ -102,7 +99,7 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
     }
 
     // Akka's JSON serializer reads each union as an empty one.
-    private bool NeedsName(Type type) => (_requiresNames && !HostLogger.IsAkka(type)) || UnionType.Is(type);
+    private bool NeedsName(Type type) => (declarations.RequiresNames && !HostLogger.IsAkka(type)) || UnionType.Is(type);
 
     private void Write(ByteWriter writer, object payload, StoredIn place)
     {
@@ -114,7 +111,7 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
         writer.Raw(Serialization.WithTransport(system, (chosen, payload), static state => state.chosen.ToBinary(state.payload)));
         _trial?.Try(payload);
         if (chosen is NamedTypeSerializer)
-            _contracts?.NoteStored(manifest, place);
+            contracts?.NoteStored(manifest, place);
     }
 
     private object Read(ref ByteReader reader, StoredIn place)
@@ -123,8 +120,8 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
         var bytes = reader.Raw(reader.Remaining).ToArray();
         if (id == NamedTypeSerializer.Id)
         {
-            _contracts?.NoteStored(manifest, place);
-            _contracts?.NoteRead(manifest, bytes);
+            contracts?.NoteStored(manifest, place);
+            contracts?.NoteRead(manifest, bytes);
         }
 
         return id == ByType ? ReadByType(bytes, manifest.Split('\n')) : system.Serialization.Deserialize(bytes, id, manifest);

@@ -9,27 +9,25 @@ using Akka.Event;
 namespace Actors.Persistence;
 
 /// <summary>The replicated groups that hold the journal and the leases. A group starts when it is first needed.</summary>
-internal sealed class PersistenceGroups : IExtension
+internal sealed class PersistenceGroups(
+    ExtendedActorSystem system, IHostedNode host, NodePlan plan, List<ImportPlan> imports, UnfinishedImports unfinished)
 {
     private static readonly TimeSpan NewsPatience = TimeSpan.FromSeconds(10);
 
-    private readonly ExtendedActorSystem _system;
-    private readonly Lazy<IReplicatedGroup> _leases;
-    private readonly Lazy<PluginSettings> _settings;
     private readonly Lock _lock = new();
     private readonly Dictionary<string, (IReplicatedGroup Group, string First)> _journals = [];       // First names its journal
     private readonly Dictionary<string, PluginData> _plugins = [];
     private readonly Dictionary<GroupId, JournalNews> _news = [];
     private int _warnings;
 
-    private PersistenceGroups(ExtendedActorSystem system)
+    public IReplicatedGroup Leases
     {
-        _system = system;
-        _leases = new Lazy<IReplicatedGroup>(() => Start<LeaseMachine>("leases", $"{nameof(PersistenceHosting.WithReplicatedLease)}()"));
-        _settings = new Lazy<PluginSettings>(() => new PluginSettings(system.Settings.Config));
+        get
+        {
+            lock (_lock)
+                return field ??= Start<LeaseMachine>("leases", $"{nameof(PersistenceHosting.WithReplicatedLease)}()");
+        }
     }
-
-    public IReplicatedGroup Leases => _leases.Value;
 
     /// <summary>The data of the plugins that have started, by their ids.</summary>
     public IReadOnlyList<KeyValuePair<string, PluginData>> Plugins
@@ -44,11 +42,9 @@ internal sealed class PersistenceGroups : IExtension
     /// <summary>The first group of the plugin <c>replicated</c>.</summary>
     public GroupId DefaultJournal => new(Settings.GroupOf(PluginSettings.DefaultJournal));
 
-    public Jobs Jobs => IHostedNode.Of(_system).Node.Jobs;
+    public Jobs Jobs => host.Node.Jobs;
 
-    private PluginSettings Settings => _settings.Value;
-
-    public static PersistenceGroups Of(ActorSystem system) => system.WithExtension<PersistenceGroups, Id>();
+    private PluginSettings Settings => field ??= new PluginSettings(system.Settings.Config);
 
     /// <summary>Starts the groups of all plugins that have settings.</summary>
     public void StartPlugins()
@@ -56,10 +52,6 @@ internal sealed class PersistenceGroups : IExtension
         foreach (var id in Settings.Ids)
             _ = DataOf(id);
     }
-
-    /// <summary>What the actor of a plugin needs. Akka names that actor by the plugin's id.</summary>
-    public (PluginData Data, PayloadCodec Codec) Open(IActorRef plugin, Config config)
-        => (DataOf(plugin.Path.Name), new PayloadCodec(_system, Settings.SerializerOf(plugin.Path.Name, config)));
 
     /// <summary>The data of a journal or snapshot store, by the path of its settings.</summary>
     public PluginData DataOf(string id)
@@ -78,7 +70,7 @@ internal sealed class PersistenceGroups : IExtension
 
         JournalGroups Own() => JournalOf(Settings.GroupOf(id), id);
 
-        bool AwaitsRestore() => IHostedNode.Of(_system).Node.Root?.Local.MayAwaitRestore is true;
+        bool AwaitsRestore() => host.Node.Root?.Local.MayAwaitRestore is true;
     }
 
     /// <summary>Wakes the live queries of this node that read <paramref name="group"/>.</summary>
@@ -98,7 +90,7 @@ internal sealed class PersistenceGroups : IExtension
         var keepsFor = Settings.KeepsDeletedEventsFor(plugin);
         var groups = Settings.NamesOf(first).Select(name => GroupOf(name, first, keepsFor));
         var clients = groups.Select(group => new JournalClient(group, TimeProvider.System, patience));
-        var import = ImportFeature.PlansOf(_system).FirstOrDefault(plan => plan.Options.Group == first);
+        var import = imports.Find(each => each.Options.Group == first);
         return new JournalGroups([.. clients], Settings.NumberSettingOf(first), () => import?.ClosesJournal is true);
     }
 
@@ -112,7 +104,7 @@ internal sealed class PersistenceGroups : IExtension
     /// <summary>True when the actors that name no plugin use this journal.</summary>
     public bool IsDefault(string first)
     {
-        var plugin = _system.Settings.Config.GetString("akka.persistence.journal.plugin");
+        var plugin = system.Settings.Config.GetString("akka.persistence.journal.plugin");
         return Settings.Ids.Contains(plugin) && Settings.GroupOf(plugin) == first;
     }
 
@@ -126,7 +118,7 @@ internal sealed class PersistenceGroups : IExtension
                 var client = new JournalClient(known.Group, TimeProvider.System, NewsPatience);
                 KeptEventExpiry.Start(client, keepsFor, Jobs, TimeProvider.System);
                 if (name == first)
-                    SqlImports.Of(_system).Watch(client, Jobs);
+                    unfinished.Watch(client, Jobs);
             }
 
             return known.First == first
@@ -142,7 +134,7 @@ internal sealed class PersistenceGroups : IExtension
         try
         {
             foreach (var group in Settings.NamesOf(Settings.GroupOf(id)))
-                IHostedNode.Of(_system).Node.Root?.Absences.Expect(group);
+                host.Node.Root?.Absences.Expect(group);
         }
         catch (ConfigurationException)
         {
@@ -154,10 +146,10 @@ internal sealed class PersistenceGroups : IExtension
     {
         await ((Task)data.Settled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (data.Settled.Exception?.InnerException is { } failure)
-            _system.Log.Error("the plugin {0} cannot start: {1}", id, failure.Message);
+            system.Log.Error("the plugin {0} cannot start: {1}", id, failure.Message);
         if (data.IsShared && Interlocked.Increment(ref _warnings) == 1)
         {
-            _system.Log.Warning(
+            system.Log.Warning(
                 "the plugins {0} share the events and snapshots of group '{1}', because that journal was founded before all nodes could "
                 + "keep plugins apart. Set 'group' in a plugin to give it its own data, or 'group = {1}' to keep sharing",
                 string.Join(", ", Settings.Ids.Append(id).Distinct().Where(other => !Settings.IsFixed(other))),
@@ -167,16 +159,10 @@ internal sealed class PersistenceGroups : IExtension
 
     private IReplicatedGroup Start<TMachine>(string name, string call) where TMachine : IStateMachine, new()
     {
-        var plan = NodePlan.Of(_system);
         var isLease = typeof(TMachine) == typeof(LeaseMachine);
         var with = (isLease ? plan.Find<LeaseFeature>()?.Group : plan.Find<JournalFeature>()?.Group)
-            ?? throw new ConfigurationException($"actor system '{_system.Name}' has no group '{name}': call {call}");
+            ?? throw new ConfigurationException($"actor system '{system.Name}' has no group '{name}': call {call}");
         var machine = isLease ? PersistenceMachines.Leases : PersistenceMachines.Journal;
-        return IHostedNode.Of(_system).AddGroup(new GroupId(name), machine, () => new TMachine(), with);
-    }
-
-    private sealed class Id : ExtensionIdProvider<PersistenceGroups>
-    {
-        public override PersistenceGroups CreateExtension(ExtendedActorSystem system) => new(system);
+        return host.AddGroup(new GroupId(name), machine, () => new TMachine(), with);
     }
 }

@@ -30,11 +30,14 @@ internal sealed class PluginSettings(Config config)
     public IReadOnlyList<string> Ids { get; } = IdsOf(config, Classes);
 
     /// <summary>The paths of all settings that name one of some classes.</summary>
-    public static IReadOnlyList<string> IdsOf(Config config, params string?[] classes) => [.. Parts(config)
-        .SelectMany(part => PathsWithClass(part.Root, ""))
-        .Distinct()
-        .Where(id => classes.Contains(config.GetString($"{id}.class")?.Split(',')[0].Trim()))
+    public static IReadOnlyList<string> IdsOf(Config config, params string?[] classes) => [.. PathsOf(config, "class")
+        .Where(setting => classes.Contains(config.GetString(setting)?.Split(',')[0].Trim()))
+        .Select(setting => setting[..^".class".Length])
         .Order(StringComparer.Ordinal)];
+
+    /// <summary>The paths of all settings within a block whose last part is <paramref name="key"/>.</summary>
+    public static IEnumerable<string> PathsOf(Config config, string key) =>
+        Parts(config).SelectMany(part => PathsBelow(part.Root, "", key)).Distinct();
 
     /// <exception cref="ConfigurationException">A journal cannot have a group of this name.</exception>
     public static string CheckedGroup(string setting, string group) =>
@@ -110,8 +113,9 @@ internal sealed class PluginSettings(Config config)
             yield return part;
     }
 
-    private static IEnumerable<string> PathsWithClass(HoconValue? value, string path) => value?.GetObject()?.Items.SelectMany(item
-        => item.Key == "class" ? [path] : PathsWithClass(item.Value, path.Length == 0 ? item.Key : $"{path}.{item.Key}")) ?? [];
+    private static IEnumerable<string> PathsBelow(HoconValue? value, string prefix, string key) =>
+        value?.GetObject()?.Items.SelectMany(item =>
+            item.Key == key && prefix.Length > 0 ? [prefix + key] : PathsBelow(item.Value, $"{prefix}{item.Key}.", key)) ?? [];
 
     private string? NamedGroupOf(string id)
     {

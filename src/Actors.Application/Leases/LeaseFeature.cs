@@ -10,8 +10,7 @@ internal sealed class LeaseFeature(Func<GroupSettings, GroupSettings>? group) : 
 {
     public Func<GroupSettings, GroupSettings> Group => group ?? (same => same);
 
-    public override IEnumerable<StartStep> Steps =>
-        [StartStep.In(NodeStage.Application, system => _ = PersistenceGroups.Of(system).Leases)];
+    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Application, parts => _ = parts.Journals.Leases)];
 
     public override void Configure(AkkaConfigurationBuilder akka) => akka.AddHocon(JournalFeature.Defaults, HoconAddMode.Append);
 }

@@ -27,14 +27,15 @@ public sealed class ReplicatedLease : Akka.Coordination.Lease
         ArgumentNullException.ThrowIfNull(settings);
         ArgumentNullException.ThrowIfNull(system);
         var times = settings.TimeoutSettings;
+        var parts = HostParts.Of(system);
         _holder = new Lazy<LeaseHolder>(() => new LeaseHolder(
-            PersistenceGroups.Of(system).Leases,
+            parts.Journals.Leases,
             settings.LeaseName,
             settings.OwnerName,
             new UInt128((ulong)Random.Shared.NextInt64(), (ulong)Random.Shared.NextInt64()),
             new LeaseTimes(times.HeartbeatTimeout, times.HeartbeatInterval, times.OperationTimeout, settings.LeaseConfig.GetDouble("max-clock-drift")),
-            new BootTime(NodePlatform.Of(system).Clock),
-            PersistenceGroups.Of(system).Jobs));
+            new BootTime(parts.Clock),
+            parts.Journals.Jobs));
     }
 
     /// <summary>Grows each time that the lease is taken, so that a store can refuse requests of an earlier owner. 0 while this node does not hold the lease.</summary>

@@ -11,7 +11,8 @@ namespace Actors.Persistence.Members;
 
 /// <summary>Says why the entities of this member wait, or which member keeps new entities from starting.</summary>
 /// <remarks>It looks for Akka's own actors on the members, so it also judges programs that make no report.</remarks>
-internal sealed class EntityHealth(ExtendedActorSystem system) : IExtension
+internal sealed class EntityHealth(
+    ExtendedActorSystem system, IHostedNode host, MemberPrograms programs, StandbyCoordinators standby, ShardCountGuard? guard)
 {
     /// <summary>A member that has just joined needs fewer rounds to start its <see cref="StandbyCoordinators"/>.</summary>
     private const int QuietRounds = 3;
@@ -26,11 +27,9 @@ internal sealed class EntityHealth(ExtendedActorSystem system) : IExtension
     /// <summary>True while a member keeps new entities from starting.</summary>
     public bool HasLackingMember => _trouble is not null;
 
-    public static EntityHealth Of(ActorSystem system) => system.WithExtension<EntityHealth, Id>();
+    public void Start() => host.Node.Jobs.Repeat("look for the coordinators of entities", Interval, _ => ReviewAsync());
 
-    public void Start() => IHostedNode.Of(system).Node.Jobs.Repeat("look for the coordinators of entities", Interval, _ => ReviewAsync());
-
-    public HealthCheckResult Check() => ShardCountGuard.Find(system) switch
+    public HealthCheckResult Check() => guard switch
     {
         { Refusal: { } refusal } => HealthCheckResult.Unhealthy(refusal),
         { Obstacle: { } obstacle } => HealthCheckResult.Degraded($"entities wait, because {obstacle}"),
@@ -58,13 +57,13 @@ internal sealed class EntityHealth(ExtendedActorSystem system) : IExtension
     private string LineOf(Address member, IEnumerable<Need> needs)
     {
         var entities = string.Join(", ", needs.Select(need => $"'{need.Entity}'").Distinct().Order(StringComparer.Ordinal));
-        var name = MemberNames.Of(system, member);
+        var name = host.NameOf(member);
         return $"new entities of {entities} cannot start, because {name} lacks them: restart it with the same AddEntity, or stop it";
     }
 
     private IEnumerable<Need> Needs()
     {
-        var (programs, state) = (MemberPrograms.Of(system), Cluster.Get(system).State);
+        var state = Cluster.Get(system).State;
         var reports = programs.Peers().Select(peer => peer.Program).Append(programs.Own);
         var entities = reports.SelectMany(program => program is { IsAdmitted: true } ? program.Entities : []).Distinct();
         var up = state.Members.Where(member => member.Status is MemberStatus.Up).Order(Member.AgeOrdering).ToList();
@@ -87,7 +86,7 @@ internal sealed class EntityHealth(ExtendedActorSystem system) : IExtension
     private async Task<bool?> IsMetAsync(Need need)
     {
         var isOwn = need.Member == Cluster.Get(system).SelfUniqueAddress;
-        if (isOwn && need.Coordinator is { } wanted && StandbyCoordinators.Of(system).IsOutdated(need.Entity, wanted))
+        if (isOwn && need.Coordinator is { } wanted && standby.IsOutdated(need.Entity, wanted))
             return false;
         var actor = system.ActorSelection(new RootActorPath(need.Member.Address) / "system" / _guardian / need.Actor);
         try
@@ -103,9 +102,4 @@ internal sealed class EntityHealth(ExtendedActorSystem system) : IExtension
     /// <summary>An actor of sharding that a member must have for a type of entity.</summary>
     /// <param name="Coordinator">Null when the actor is a replicator.</param>
     private sealed record Need(UniqueAddress Member, string Actor, string Entity, CoordinatorReport? Coordinator);
-
-    private sealed class Id : ExtensionIdProvider<EntityHealth>
-    {
-        public override EntityHealth CreateExtension(ExtendedActorSystem system) => new(system);
-    }
 }

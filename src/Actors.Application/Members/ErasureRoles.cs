@@ -1,3 +1,4 @@
+using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Monitoring;
@@ -7,7 +8,7 @@ using Akka.Cluster;
 namespace Actors.Persistence.Members;
 
 /// <summary>Finds the members that would mishandle an erasure. Akka's roles tell that from the moment in which a member joins.</summary>
-internal static class ErasureRoles
+internal sealed class ErasureRoles(ActorSystem system, IHostedNode host)
 {
     /// <summary>The member knows erasures, and the contexts of messages, timers and effects.</summary>
     public const string Known = "actors-knows-erasures";
@@ -20,19 +21,18 @@ internal static class ErasureRoles
 
     /// <summary>A member from before the last release that runs entities or is in the roster; null for none.</summary>
     /// <remarks>Such a client node greets as the last release does, so only its roles show it.</remarks>
-    public static string? FindOlderMember(ActorSystem system) => Find(system, static member =>
+    public string? FindOlderMember() => Find(static member =>
         !member.HasRole(Known) && member.Roles.Any(role => role is AkkaMembers.Role || IsOfEntity(role)));
 
-    public static string? FindReader(ActorSystem system, string projection) =>
-        Find(system, member => member.HasRole(OfProjection(projection)));
+    public string? FindReader(string projection) => Find(member => member.HasRole(OfProjection(projection)));
 
     private static bool IsOfEntity(string role) => role.StartsWith(EntityPrefix, StringComparison.Ordinal);
 
-    private static string? Find(ActorSystem system, Func<Member, bool> fits)
+    private string? Find(Func<Member, bool> fits)
     {
         if (!MemberMonitor.IsMember(system))
             return null;
         var found = Cluster.Get(system).State.Members.FirstOrDefault(member => member.Status is not MemberStatus.Down && fits(member));
-        return found is null ? null : MemberNames.Of(system, found.Address);
+        return found is null ? null : host.NameOf(found.Address);
     }
 }

@@ -8,21 +8,23 @@ namespace Actors.Persistence.Members;
 
 /// <summary>Compares the entities of this program with those of the other members. It follows the entities in a plan.</summary>
 /// <param name="shards">The numbers of shards, by the names of the entities.</param>
-internal sealed class MemberFeature(IReadOnlyDictionary<string, int> shards, IHostApplicationLifetime? host) : NodeFeature
+internal sealed class MemberFeature(IReadOnlyDictionary<string, int> shards, IHostApplicationLifetime? lifetime) : NodeFeature
 {
-    /// <summary>Null in a program without entities.</summary>
-    public ShardCountGuard? Guard { get; } = shards.Count > 0 ? new ShardCountGuard(shards, host) : null;
+    public IReadOnlyDictionary<string, int> Shards => shards;
 
-    public override IEnumerable<StartStep> Steps =>
-        [StartStep.In(NodeStage.Persistence, system => Guard?.Hold(system)), StartStep.In(NodeStage.Application, Start)];
+    public IHostApplicationLifetime? Lifetime => lifetime;
 
-    public override IEnumerable<FeatureCheck> HealthChecks => [new("entities", system => EntityHealth.Of(system).Check())];
+    public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Persistence, Hold), StartStep.In(NodeStage.Application, Start)];
 
-    public override IEnumerable<AkkaUse> AkkaUses => Guard is null ? [ShardingActors.Use] : [ShardingActors.Use, RegionPlugins.Use];
+    public override IEnumerable<FeatureCheck> HealthChecks => [new("entities", parts => parts.EntityHealth.Check())];
 
-    private void Start(ActorSystem system)
+    public override IEnumerable<AkkaUse> AkkaUses => shards.Count == 0 ? [ShardingActors.Use] : [ShardingActors.Use, RegionPlugins.Use];
+
+    private static void Hold(HostParts parts) => parts.ShardGuard?.Hold(parts.RegionHolds, parts.Lifecycle);
+
+    private static void Start(HostParts parts)
     {
-        Guard?.Start(system);
-        EntityHealth.Of(system).Start();
+        parts.ShardGuard?.Start(parts.Host.Node.Jobs, parts.Programs);
+        parts.EntityHealth.Start();
     }
 }

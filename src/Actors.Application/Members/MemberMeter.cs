@@ -24,7 +24,10 @@ internal sealed class MemberMeter
     private static readonly string[] States =
         [LeaseStates.Missing, LeaseStates.Held, LeaseStates.Suspected, LeaseStates.Revoked, LeaseStates.Unused];
 
-    private readonly ActorSystem _system;
+    private readonly Cluster _cluster;
+    private readonly IHostedNode _host;
+    private readonly MemberMonitor _monitor;
+    private readonly ProcessReports _reports;
     private readonly Action _count;
     private volatile IReadOnlyList<(string Member, RegionCount Region)> _regions = [];
 
@@ -51,28 +54,30 @@ internal sealed class MemberMeter
             "actors.sharding.entities", () => Regions(region => region.Entities), "{entity}", "The live entities of a region on a member");
     }
 
-    private MemberMeter(ActorSystem system)
+    public MemberMeter(ActorSystem system, IHostedNode host, MemberMonitor monitor, ProcessReports reports)
     {
-        _system = system;
-        _count = IHostedNode.Of(system).Node.Jobs.OnDemand("count the entities", async stop =>
+        _cluster = Cluster.Get(system);
+        _host = host;
+        _monitor = monitor;
+        _reports = reports;
+        _count = host.Node.Jobs.OnDemand("count the entities", async stop =>
         {
             _regions = await CountAsync().ConfigureAwait(false);
             await Task.Delay(Pause, stop).ConfigureAwait(false);
         });
     }
 
-    private string Self => MemberNames.Of(_system, Cluster.Get(_system).SelfAddress);
+    private string Self => _host.NameOf(_cluster.SelfAddress);
 
     /// <summary>Reports until the node stops.</summary>
-    public static void Start(ActorSystem system)
+    public void Start()
     {
-        var meter = new MemberMeter(system);
-        Living.Add(meter);
-        IHostedNode.Of(system).Node.Jobs.Stopping.Register(() => Living.Remove(meter));
+        Living.Add(this);
+        _host.Node.Jobs.Stopping.Register(() => Living.Remove(this));
     }
 
     private static IEnumerable<Measurement<double>> Each(Func<MemberMeter, FailoverMonitor, IEnumerable<Measurement<double>>> measure) =>
-        Living.Items.SelectMany(meter => MemberMonitor.Of(meter._system).Failover is { } failover ? measure(meter, failover) : []);
+        Living.Items.SelectMany(meter => meter._monitor.Failover is { } failover ? measure(meter, failover) : []);
 
     private static IEnumerable<Measurement<double>> Regions(Func<RegionCount, int> value)
     {
@@ -89,7 +94,7 @@ internal sealed class MemberMeter
     // A restarted member has two runs for a moment. The worse state counts.
     private IEnumerable<Measurement<double>> Leases(FailoverMonitor failover) =>
         from lease in failover.Leases()
-        group Array.IndexOf(States, lease.State) by MemberNames.Of(_system, AkkaMembers.AddressOf(lease.Run)) into states
+        group Array.IndexOf(States, lease.State) by _host.NameOf(AkkaMembers.AddressOf(lease.Run)) into states
         select Measure(states.Max(), new Tag("member", states.Key));
 
     private IEnumerable<Measurement<double>> Counts(FailoverMonitor failover) =>
@@ -104,17 +109,16 @@ internal sealed class MemberMeter
     // Client nodes serve no metrics. So the node that leads the metadata group counts their regions too.
     private async Task<IReadOnlyList<(string, RegionCount)>> CountAsync()
     {
-        var (host, cluster) = (IHostedNode.Of(_system), Cluster.Get(_system));
-        var reachable = cluster.State.Members.Except(cluster.State.Unreachable).Select(member => member.Address);
-        var clients = host.Node.Root?.Local.LeadsRoot is true ? reachable.Where(address => host.NodeAt(address).IsNone) : [];
-        var counts = await Task.WhenAll(clients.Append(cluster.SelfAddress).Distinct().Select(RegionsAtAsync)).ConfigureAwait(false);
+        var reachable = _cluster.State.Members.Except(_cluster.State.Unreachable).Select(member => member.Address);
+        var clients = _host.Node.Root?.Local.LeadsRoot is true ? reachable.Where(address => _host.NodeAt(address).IsNone) : [];
+        var counts = await Task.WhenAll(clients.Append(_cluster.SelfAddress).Distinct().Select(RegionsAtAsync)).ConfigureAwait(false);
         return [.. counts.SelectMany(regions => regions)];
     }
 
     private async Task<IEnumerable<(string, RegionCount)>> RegionsAtAsync(Address address)
     {
-        var report = await ProcessReports.AskAsync(_system, address).ConfigureAwait(false);
-        var name = MemberNames.Of(_system, address);
+        var report = await _reports.AskAsync(address).ConfigureAwait(false);
+        var name = _host.NameOf(address);
         return report?.Member?.Regions.Select(region => (name, region)) ?? [];
     }
 }

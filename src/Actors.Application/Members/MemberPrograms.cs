@@ -9,8 +9,8 @@ using Akka.Cluster;
 namespace Actors.Persistence.Members;
 
 /// <summary>Another member of the Akka cluster, and what is known of its program.</summary>
-/// <param name="Name">See <see cref="MemberNames.Of"/>.</param>
-/// <param name="Program">Null without an answer, and without Actors.Persistence.</param>
+/// <param name="Name">See <see cref="IHostedNode.NameOf"/>.</param>
+/// <param name="Program">Null without an answer, and without a journal.</param>
 internal sealed record Peer(string Name, ProgramReport? Program)
 {
     public bool HasAnswered { get; init; } = true;
@@ -25,7 +25,8 @@ internal sealed record Peer(string Name, ProgramReport? Program)
 }
 
 /// <summary>Knows what the programs of the members declare. It asks each member for its report until that is final.</summary>
-internal sealed class MemberPrograms(ActorSystem system) : IExtension
+internal sealed class MemberPrograms(
+    ActorSystem system, IHostedNode host, ProcessReports reports, Declarations declarations, ShardCountGuard? guard)
 {
     private static readonly Backoff AskBackoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5));
     private static readonly string Application = Assembly.GetEntryAssembly()?.GetName().Name ?? "";
@@ -33,21 +34,16 @@ internal sealed class MemberPrograms(ActorSystem system) : IExtension
 
     private readonly Cluster _cluster = Cluster.Get(system);
     private readonly Dictionary<UniqueAddress, Inquiry> _inquiries = [];
-    private readonly string[] _typeNames = system.Settings.Setup.Get<Declarations>() is { HasValue: true, Value: var declared }
-        ? [.. declared.Types.Select(type => type.Name)]
-        : [];
+    private readonly string[] _typeNames = [.. declarations.Types.Select(type => type.Name)];
 
     public ProgramReport Own
     {
         get
         {
-            var guard = ShardCountGuard.Find(system);
             var isAdmitted = guard?.IsAdmitted ?? true;     // first, because the entities are complete only then
             return new ProgramReport(Application, Version, _typeNames, guard?.Entities ?? [], isAdmitted);
         }
     }
-
-    public static MemberPrograms Of(ActorSystem system) => system.WithExtension<MemberPrograms, Id>();
 
     /// <summary>The other members, unless they are exiting or down. The call requests missing reports, but does not wait.</summary>
     public IReadOnlyList<Peer> Peers()
@@ -71,7 +67,7 @@ internal sealed class MemberPrograms(ActorSystem system) : IExtension
             _inquiries[member.UniqueAddress] = inquiry = new Inquiry();
         if (isReachable && !inquiry.IsFinal && inquiry.Round.IsCompleted)
             inquiry.Round = Task.Run(() => AskAsync(member.UniqueAddress, inquiry));
-        return new Peer(MemberNames.Of(system, member.Address), inquiry.Program)
+        return new Peer(host.NameOf(member.Address), inquiry.Program)
         {
             HasAnswered = inquiry.HasAnswered,
             IsReachable = isReachable,
@@ -83,7 +79,7 @@ internal sealed class MemberPrograms(ActorSystem system) : IExtension
     // A process that has no reports may only be starting. So it is asked again, but less and less often.
     private async Task AskAsync(UniqueAddress member, Inquiry inquiry)
     {
-        var (hasAnswered, report) = await ProcessReports.TryAskAsync(system, member.Address).ConfigureAwait(false);
+        var (hasAnswered, report) = await reports.TryAskAsync(member.Address).ConfigureAwait(false);
         var isOfSuccessor = report?.Member is { } answerer && answerer.Run != MemberNames.RunOf(member);
         lock (_inquiries)
         {
@@ -109,10 +105,5 @@ internal sealed class MemberPrograms(ActorSystem system) : IExtension
         public bool IsFinal { get; set; }
 
         public int EmptyAnswers { get; set; }
-    }
-
-    private sealed class Id : ExtensionIdProvider<MemberPrograms>
-    {
-        public override MemberPrograms CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }

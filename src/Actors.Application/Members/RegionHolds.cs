@@ -7,13 +7,13 @@ using static Actors.Wire.AkkaInternals;
 namespace Actors.Persistence.Members;
 
 /// <summary>Suspends chosen shard regions before their first message. Such a region knows no member, so it registers nowhere.</summary>
-internal sealed class RegionHolds : ActorProducerPluginBase, IExtension
+internal sealed class RegionHolds : ActorProducerPluginBase
 {
     /// <summary>By the names of the regions that have not started yet.</summary>
     private readonly ConcurrentDictionary<string, RegionHold> _awaited = [];
 
     // Other threads read Akka's list of plugins, so it is replaced and not changed. Akka keeps a copy for each type of actor.
-    private RegionHolds(ActorProducerPipelineResolver resolver)
+    public RegionHolds(ActorProducerPipelineResolver resolver)
     {
         if (!IsPossible)
             return;
@@ -25,8 +25,6 @@ internal sealed class RegionHolds : ActorProducerPluginBase, IExtension
 
     /// <summary>False when this version of Akka lacks a field. Nothing is held then.</summary>
     public static bool IsPossible => RegionPlugins.Use.IsComplete;
-
-    public static RegionHolds Of(ActorSystem system) => system.WithExtension<RegionHolds, Id>();
 
     /// <summary>Holds the next region or proxy of a type of entity.</summary>
     public RegionHold Hold(string name)
@@ -45,10 +43,5 @@ internal sealed class RegionHolds : ActorProducerPluginBase, IExtension
     {
         if (context.Props.Arguments is [string name, ..] && _awaited.TryRemove(name, out var hold))
             hold.Suspend(context);
-    }
-
-    private sealed class Id : ExtensionIdProvider<RegionHolds>
-    {
-        public override RegionHolds CreateExtension(ExtendedActorSystem system) => new(system.ActorPipelineResolver);
     }
 }

@@ -1,4 +1,5 @@
 using Actors.Hosting;
+using Actors.Replication;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Microsoft.Extensions.Hosting;
@@ -7,7 +8,7 @@ using static Actors.Wire.AkkaInternals;
 namespace Actors.Persistence.Members;
 
 /// <summary>Ends a process whose sharding would look for remembered entities in Akka's default store, while a journal has them.</summary>
-internal sealed class RememberedEntityCheck(ActorSystem system, IHostApplicationLifetime? host)
+internal sealed class RememberedEntityCheck(ActorSystem system, JournalViews journals, IHostApplicationLifetime? host)
 {
     private const string Store = "akka.cluster.sharding.remember-entities-store";
 
@@ -16,7 +17,7 @@ internal sealed class RememberedEntityCheck(ActorSystem system, IHostApplication
     private readonly HashSet<string> _checked = [];
 
     /// <summary>Code may start a region at any time.</summary>
-    public void Start() => IHostedNode.Of(system).Node.Jobs.Repeat("look for remembered entities", Interval, CheckAsync);
+    public void Start(Jobs jobs) => jobs.Repeat("look for remembered entities", Interval, CheckAsync);
 
     private async Task CheckAsync(CancellationToken stop)
     {
@@ -43,7 +44,7 @@ internal sealed class RememberedEntityCheck(ActorSystem system, IHostApplication
         if (settings.StateStoreMode is StateStoreMode.Persistence)      // with it, Akka takes the journal whatever the store is
             return false;
         var prefix = $"{ShardingActors.ShardIdPrefix}{name}Shard/";
-        foreach (var journal in JournalView.AllOf(system))
+        foreach (var journal in journals.All())
         {
             if ((await journal.IdsAsync(prefix, after: "", limit: 1, onlyWithSkipped: false, stop).ConfigureAwait(false)).Ids.Count > 0)
                 return true;

@@ -1,5 +1,7 @@
 using Actors.Hosting;
 using Actors.Hosting.Monitoring;
+using Actors.Replication;
+using Actors.Timing;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
@@ -9,7 +11,8 @@ namespace Actors.Persistence.Members;
 
 /// <summary>Carries the <see cref="ShardCountPolicy"/> out: it holds the regions, and then resumes them or ends the process.</summary>
 /// <param name="shards">The numbers of shards, by the names of the regions.</param>
-internal sealed class ShardCountGuard(IReadOnlyDictionary<string, int> shards, IHostApplicationLifetime? host)
+internal sealed class ShardCountGuard(
+    ActorSystem system, IReadOnlyDictionary<string, int> shards, IClock clock, ContractGate? gate, IHostApplicationLifetime? host)
 {
     private static readonly TimeSpan HeldInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan AdmittedInterval = TimeSpan.FromSeconds(1);
@@ -29,17 +32,13 @@ internal sealed class ShardCountGuard(IReadOnlyDictionary<string, int> shards, I
     /// <summary>Why this process ends; usually null.</summary>
     public string? Refusal => _refusal;
 
-    /// <summary>Null in a program without entities.</summary>
-    public static ShardCountGuard? Find(ActorSystem system) => NodePlan.Of(system).Find<MemberFeature>()?.Guard;
-
     /// <summary>Call it before the regions start.</summary>
-    public void Hold(ActorSystem system)
+    public void Hold(RegionHolds regions, NodeLifecycle lifecycle)
     {
-        var regions = RegionHolds.Of(system);
         _holds.AddRange(_entities.Select(entity => regions.Hold(entity.Name)));
 
         // A held region would not answer the request to hand its shards over.
-        NodeLifecycle.Of(system).OnStop(NodeStage.Application, "stop-held-regions", () =>
+        lifecycle.OnStop(NodeStage.Application, "stop-held-regions", () =>
         {
             _holds.ForEach(hold => hold.StopIfHeld());
             return Task.CompletedTask;
@@ -47,20 +46,19 @@ internal sealed class ShardCountGuard(IReadOnlyDictionary<string, int> shards, I
     }
 
     /// <summary>Call it after the regions have started.</summary>
-    public void Start(ActorSystem system) =>
-        IHostedNode.Of(system).Node.Jobs.Start("compare the numbers of shards", stop => RunAsync(system, stop));
+    public void Start(Jobs jobs, MemberPrograms programs) => jobs.Start("compare the numbers of shards", stop => RunAsync(programs, stop));
 
-    private async Task RunAsync(ActorSystem system, CancellationToken stop)
+    private async Task RunAsync(MemberPrograms programs, CancellationToken stop)
     {
         var settings = await Task.WhenAll(_holds.Select(hold => hold.Settings)).WaitAsync(stop).ConfigureAwait(false);
         _entities = [.. _entities.Zip(settings, (entity, own) => entity with { Coordinator = CoordinatorSettings.ReportOf(system, own) })];
 
-        if (NodePlan.Of(system).ContractGate is { } gate)
+        if (gate is not null)
             await gate.Opened.WaitAsync(stop).ConfigureAwait(false);
-        var (cluster, programs) = (Cluster.Get(system), MemberPrograms.Of(system));
+        var cluster = Cluster.Get(system);
         while (cluster.SelfMember.Status is MemberStatus.Removed)
             await Task.Delay(HeldInterval, stop).ConfigureAwait(false);
-        var joinedAt = NodePlatform.Of(system).Clock.Elapsed;
+        var joinedAt = clock.Elapsed;
         while (cluster.SelfMember.Status is var status and (MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up))
         {
             var (own, peers) = (programs.Own, programs.Peers());
@@ -72,7 +70,7 @@ internal sealed class ShardCountGuard(IReadOnlyDictionary<string, int> shards, I
 
             if (!IsAdmitted)
             {
-                var waited = NodePlatform.Of(system).Clock.Elapsed - joinedAt;
+                var waited = clock.Elapsed - joinedAt;
                 _obstacle = ShardCountPolicy.Obstacle(own, peers, isUp: status is not MemberStatus.Joining, waited);
                 if (IsAdmitted)
                     _holds.ForEach(hold => hold.Resume());

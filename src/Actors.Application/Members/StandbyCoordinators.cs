@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Actors.Hosting;
 using Actors.Hosting.Monitoring;
+using Actors.Replication;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Sharding;
@@ -12,7 +13,7 @@ namespace Actors.Persistence.Members;
 /// <remarks>
 /// Akka expects both on each member with the entity's role. It starts them only with a region, so a region is started, held and stopped.
 /// </remarks>
-internal sealed class StandbyCoordinators(ActorSystem system) : IExtension
+internal sealed class StandbyCoordinators(ActorSystem system, MemberPrograms programs, RegionHolds holds)
 {
     /// <summary>The name of a type without entities, which is started only for its replicator.</summary>
     private const string Placeholder = "actors-standby";
@@ -22,17 +23,15 @@ internal sealed class StandbyCoordinators(ActorSystem system) : IExtension
     private readonly HashSet<(string Name, CoordinatorReport Coordinator)> _seen = [];
     private readonly ConcurrentDictionary<string, CoordinatorReport> _started = [];
 
-    public static StandbyCoordinators Of(ActorSystem system) => system.WithExtension<StandbyCoordinators, Id>();
-
     /// <summary>Call it when the program has started its own regions.</summary>
-    public void Start() => IHostedNode.Of(system).Node.Jobs.Repeat("coordinate the entities of other members", Interval, ReviewAsync);
+    public void Start(Jobs jobs) => jobs.Repeat("coordinate the entities of other members", Interval, ReviewAsync);
 
     /// <summary>True when this member has started the coordinator with other settings. Akka cannot replace it.</summary>
     public bool IsOutdated(string name, CoordinatorReport wanted) => _started.TryGetValue(name, out var started) && started != wanted;
 
     private async Task ReviewAsync(CancellationToken stop)
     {
-        var (cluster, programs) = (Cluster.Get(system), MemberPrograms.Of(system));
+        var cluster = Cluster.Get(system);
         var entities = programs.Peers().SelectMany(peer => peer.Program is { IsAdmitted: true } program ? program.Entities : []);
         foreach (var (name, _, coordinator) in entities)
         {
@@ -62,17 +61,12 @@ internal sealed class StandbyCoordinators(ActorSystem system) : IExtension
 
     private async Task StartWithoutRegionAsync(string name, ClusterShardingSettings settings, CancellationToken stop)
     {
-        var (sharding, hold) = (ClusterSharding.Get(system), RegionHolds.Of(system).Hold(name));
+        var (sharding, hold) = (ClusterSharding.Get(system), holds.Hold(name));
         var extractor = HashCodeMessageExtractor.Create(maxNumberOfShards: 1, _ => null);
         await sharding.StartAsync(name, Props.Empty, settings, extractor).ConfigureAwait(false);
         await hold.Settings.WaitAsync(stop).ConfigureAwait(false);
         hold.StopIfHeld();
         while (sharding.ShardTypeNames.Contains(name))      // until then, the next start would get the stopped region
             await Task.Delay(TimeSpan.FromMilliseconds(10), stop).ConfigureAwait(false);
-    }
-
-    private sealed class Id : ExtensionIdProvider<StandbyCoordinators>
-    {
-        public override StandbyCoordinators CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }

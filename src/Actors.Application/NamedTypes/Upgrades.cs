@@ -20,8 +20,6 @@ internal sealed class Upgrades : Setup
     /// <summary>The same for each order of the calls.</summary>
     public IEnumerable<string> Names => _steps.Values.Select(step => step.Names).Order(StringComparer.Ordinal);
 
-    public static Upgrades Of(ActorSystem system) => system.Settings.Setup.Get<Upgrades>().GetOrElse(new Upgrades());
-
     /// <exception cref="ConfigurationException">The old type has an upgrade already, or the step closes a cycle.</exception>
     public void Add(UpgradeStep step)
     {

@@ -21,9 +21,6 @@ internal sealed class ValueTrial
 
     public bool IsInUse => _baseTypes.Count > 0;
 
-    public static ValueTrial? Of(ActorSystem system) =>
-        system.Settings.Setup.Get<Declarations>() is { HasValue: true, Value.Trial: { IsInUse: true } trial } ? trial : null;
-
     public void Add(Type baseType) => _baseTypes.Add(baseType);
 
     /// <summary>Logs what the new form would refuse or lose. It never throws.</summary>

@@ -58,7 +58,7 @@ internal sealed class AkkaCompletion : IHostedService
 
     private static void RequireCompleted(ActorSystem system, AkkaConfigurationBuilder akka)
     {
-        if (NodePlan.Of(system) != NodePlan.Of(akka))
+        if (HostParts.Of(system).Plan != NodePlan.Of(akka))
             throw new ConfigurationException("the actor system was created before the host's start: call AddReplication after AddAkka");
     }
 }

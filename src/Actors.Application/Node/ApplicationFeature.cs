@@ -1,5 +1,6 @@
 using Actors.Flow;
 using Actors.Hosting;
+using Actors.Persistence;
 using Actors.Wire;
 using Akka.Actor;
 using Akka.Configuration;
@@ -38,21 +39,26 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
     // A thin client has no actors of Akka.Remote.
     public override IEnumerable<AkkaUse> AkkaUses => declared switch
     {
-        { RestrictRemoting: false } => [StartOrder.Use],
-        { IsThinClient: true } => [StartOrder.Use, ExceptionMessages.Use],
-        _ => [StartOrder.Use, ExceptionMessages.Use, Converters.Use],
+        { RestrictRemoting: false } => [StartOrder.Use, TypeNames.Use],
+        { IsThinClient: true } => [StartOrder.Use, TypeNames.Use, ExceptionMessages.Use],
+        _ => [StartOrder.Use, TypeNames.Use, ExceptionMessages.Use, Converters.Use],
     };
 
-    public override void RequireServices(IServiceProvider services, Config hocon) => _ = TellLimit.In(hocon);
+    public override void RequireServices(IServiceProvider services, Config hocon)
+    {
+        FormerAssembly.RefuseIn(hocon);
+        _ = TellLimit.In(hocon);
+    }
 
     // The host starts its web server after the node.
-    public override Task<string?> WhyStartingAsync(ActorSystem system) => Task.FromResult(
+    public override Task<string?> WhyStartingAsync(HostParts parts) => Task.FromResult(
         services.GetService<IHostApplicationLifetime>() is { ApplicationStarted.IsCancellationRequested: false }
             ? "the application still starts"
             : null);
 
     public override void Configure(AkkaConfigurationBuilder akka)
     {
+        FormerAssembly.Keep();
         if (_tool is not null)
             akka.AddHocon(PluginsInMemory, HoconAddMode.Prepend);
         if (declared.IsNewApplication)
@@ -73,15 +79,15 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
     }
 
     // A client node without an address sends no request, and lacks the serializers of Akka.Remote for texts and numbers.
-    private void CheckRequests(ExtendedActorSystem system)
+    private void CheckRequests(HostParts parts)
     {
-        if (declared.RestrictRemoting && (declared.IsThinClient || system.Provider is not LocalActorRefProvider))
-            new MessageCheck(system).RequireNames(declared.Assemblies.Types);
+        if (declared.RestrictRemoting && (declared.IsThinClient || parts.System.Provider is not LocalActorRefProvider))
+            parts.MessageCheck.RequireNames(declared.Assemblies.Types);
     }
 
-    private void LogStart(ExtendedActorSystem system)
+    private void LogStart(HostParts parts)
     {
-        var kind = NodePlan.Of(system).Kind;
+        var kind = parts.Plan.Kind;
         var log = _loggers.CreateLogger("Actors");
         if (_tool is not null && log.IsEnabled(LogLevel.Information))
             log.LogInformation("{Tool} runs this host, so its node is empty and in memory", _tool);
@@ -93,8 +99,8 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
             return;
         }
 
-        var node = ReplicationExtension.Of(system).Settings;
-        var address = system.Provider.DefaultAddress;
+        var node = parts.Disk.Settings;
+        var address = parts.System.Provider.DefaultAddress;
         var name = kind is NodeKind.Development ? "The development node" : $"Node {node.Node} of cluster {node.Cluster}";
         log.LogInformation("{Node} is at {Address}, with its data in {Folder}", name, address, Path.GetFullPath(node.DataDirectory));
     }

@@ -138,10 +138,7 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
         foreach (var entity in declared.Durable.Values)
             Add(() => new DurableFeature(entity));
         if (declared.Durable.Count > 0)
-        {
             Add(() => new InboxFeature());
-            Add(() => new EntityViewFeature(declared, services));
-        }
 
         Add(() => new BacklogHealth(declared.Durable.Values));
         foreach (var make in declared.Features)

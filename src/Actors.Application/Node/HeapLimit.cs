@@ -23,9 +23,9 @@ internal sealed class HeapLimit : NodeFeature
         return isDefault && fitting < heap ? fitting : null;
     }
 
-    private static void Lower(ExtendedActorSystem system)
+    private static void Lower(HostParts parts)
     {
-        if (IHostedNode.Of(system).Node.Memory is not { } memory)
+        if (parts.Host.Node.Memory is not { } memory)
             return;
 
         // The runtime names the container's limit only by its threshold, which is 90 % of it.

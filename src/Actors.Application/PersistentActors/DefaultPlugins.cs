@@ -45,13 +45,10 @@ internal sealed class DefaultPlugins
     }
 
     /// <summary>The snapshot store may have been used with Akka's journal in memory, whose events are gone.</summary>
-    public static bool MayHaveOrphanedSnapshots(ActorSystem system)
+    public bool MayHaveOrphanedSnapshots(Config config)
     {
-        var config = system.Settings.Config;
-        if (NodePlan.Of(system).Find<JournalFeature>() is not { Plugins: var plugins })
-            return false;
-        var hasSwitchedJournal = plugins._hadDefaultJournal && ReferenceEquals(ElementOf(config, Journal), plugins._chosenJournal);
-        return config.GetString(SnapshotStore) == LocalStore || (hasSwitchedJournal && !plugins.HasChosenStore(config));
+        var hasSwitchedJournal = _hadDefaultJournal && ReferenceEquals(ElementOf(config, Journal), _chosenJournal);
+        return config.GetString(SnapshotStore) == LocalStore || (hasSwitchedJournal && !HasChosenStore(config));
     }
 
     /// <summary>Null unless the local store has snapshots, and the actors use the replicated one.</summary>

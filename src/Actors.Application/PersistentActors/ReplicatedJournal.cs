@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -19,7 +20,7 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
 {
     private readonly PluginData _data;
     private readonly PayloadCodec _codec;
-    private readonly Upgrades _upgrades = Upgrades.Of(Context.System);
+    private readonly Upgrades _upgrades;
     private readonly PendingChanges _pending = new();
     private readonly WriteReplies _replies = new(Context.Self);
     private readonly Func<EncodedWrite, Task> _write;
@@ -31,7 +32,7 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     private readonly bool _recoversDirectly;
 
     /// <summary>Snapshots may be all that is left of a journal in memory.</summary>
-    private readonly bool _continuesSnapshots = DefaultPlugins.MayHaveOrphanedSnapshots(Context.System);
+    private readonly bool _continuesSnapshots;
 
     private readonly IgnoredSnapshots? _ignoredSnapshots = IgnoredSnapshots.In(Context.System);
 
@@ -39,7 +40,11 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     public ReplicatedJournal(Config config)
     {
         ArgumentNullException.ThrowIfNull(config);
-        (_data, _codec) = PersistenceGroups.Of(Context.System).Open(Self, config);
+        var parts = HostParts.Of(Context.System);
+        _data = parts.Journals.DataOf(Self.Path.Name);      // Akka names this actor by the id of the plugin
+        _codec = parts.Codecs.OfPlugin(Self.Path.Name, config);
+        _upgrades = parts.Upgrades;
+        _continuesSnapshots = parts.Plan.Find<JournalFeature>()?.Plugins.MayHaveOrphanedSnapshots(Context.System.Settings.Config) is true;
         _write = StartWrite;
         var maxFailures = config.GetInt("circuit-breaker.max-failures");
         var callTimeout = config.GetTimeSpan("circuit-breaker.call-timeout");

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
 using Akka.Configuration;
 using Akka.Persistence;
@@ -11,13 +12,16 @@ public sealed class ReplicatedSnapshotStore : SnapshotStore
 {
     private readonly PluginData _data;
     private readonly PayloadCodec _codec;
-    private readonly Upgrades _upgrades = Upgrades.Of(Context.System);
+    private readonly Upgrades _upgrades;
 
     /// <summary>Akka.Persistence creates it, with the settings of the plugin.</summary>
     public ReplicatedSnapshotStore(Config config)
     {
         ArgumentNullException.ThrowIfNull(config);
-        (_data, _codec) = PersistenceGroups.Of(Context.System).Open(Self, config);
+        var parts = HostParts.Of(Context.System);
+        _data = parts.Journals.DataOf(Self.Path.Name);      // Akka names this actor by the id of the plugin
+        _codec = parts.Codecs.OfPlugin(Self.Path.Name, config);
+        _upgrades = parts.Upgrades;
         EncodingQueue.Install(Context, EncodeIfSave);
     }
 

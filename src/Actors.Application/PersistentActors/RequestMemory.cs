@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.Serialization;
+using Actors.Hosting;
 using Actors.Wire;
 using Akka.Actor;
 
@@ -38,7 +39,7 @@ public sealed class RequestMemory
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(kept, AskRepeater.Window, nameof(retention));
         _context = context;
         _clock = context.System.Scheduler;
-        _codec = new PayloadCodec((ExtendedActorSystem)context.System, serializer: null);
+        _codec = HostParts.Of(context.System).Codecs.Default;
         _capacity = capacity;
         _retention = (long)kept.TotalMilliseconds;
     }

@@ -4,11 +4,11 @@ using Akka.Actor;
 namespace Actors.Persistence.Projections;
 
 /// <summary>Waits until a projection has the events of one entity.</summary>
-internal static class EntityProjectionWait
+internal sealed class EntityProjectionWait(HostedProjections projections, EntityHost entities)
 {
     /// <inheritdoc cref="ProjectionHosting.WaitForProjectionAsync" path="/exception"/>
-    public static Task RunAsync(ActorSystem system, string projection, string persistenceId, TimeSpan? timeout, CancellationToken stop) =>
+    public Task RunAsync(string projection, Type entity, string id, TimeSpan? timeout, CancellationToken stop) =>
         ProjectionWait.RunAsync(
-            HostedProjections.Of(system).PartsOf(projection), storedIn: EntityHost.Of(system).Journal.Settled, persistenceId,
+            projections.PartsOf(projection), storedIn: entities.Journal.Settled, entities.ClassOf(entity).PersistenceIdOf(id),
             timeout ?? ProjectionWait.DefaultTimeout, stop);
 }

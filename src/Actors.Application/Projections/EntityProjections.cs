@@ -20,8 +20,7 @@ public interface IProjection<TEntity, TCommand> : IEntityProjection where TEntit
     IProjectionTarget IProjection.TargetIn(IReplicatedGroup group) =>
         MachineTarget.Of(this, group, envelope => CommandOf((ProjectedEvent)envelope.Event));
 
-    IEntityDecoder IEntityProjection.DecoderIn(ExtendedActorSystem system, Source source) =>
-        new EntityEventDecoder(system, source, typeof(TEntity));
+    Type IEntityProjection.Entity => typeof(TEntity);
 }
 
 /// <summary>A <see cref="DatabaseProjection"/> of the events and erasures of one class of entities.</summary>
@@ -30,8 +29,7 @@ public interface IProjection<TEntity, TCommand> : IEntityProjection where TEntit
 public abstract class DatabaseProjection<TEntity>(DbDataSource database) : DatabaseProjection(database), IEntityProjection
     where TEntity : DurableEntity
 {
-    IEntityDecoder IEntityProjection.DecoderIn(ExtendedActorSystem system, Source source) =>
-        new EntityEventDecoder(system, source, typeof(TEntity));
+    Type IEntityProjection.Entity => typeof(TEntity);
 
     /// <inheritdoc cref="DatabaseProjection.HandleAsync"/>
     protected abstract Task HandleAsync(IReadOnlyList<ProjectedEvent> changes, DbTransaction transaction, CancellationToken cancellation);
@@ -46,8 +44,7 @@ public abstract class DatabaseProjection<TEntity>(DbDataSource database) : Datab
 [SuppressMessage("Design", "CA1033:Interface methods should be callable by child types", Justification = "The method is internal.")]
 public abstract class AtLeastOnceProjection<TEntity> : AtLeastOnceProjection, IEntityProjection where TEntity : DurableEntity
 {
-    IEntityDecoder IEntityProjection.DecoderIn(ExtendedActorSystem system, Source source) =>
-        new EntityEventDecoder(system, source, typeof(TEntity));
+    Type IEntityProjection.Entity => typeof(TEntity);
 
     /// <summary>Handles one event. A repetition has the same id and number.</summary>
     protected abstract Task HandleAsync(ProjectedEvent change, CancellationToken cancellation);

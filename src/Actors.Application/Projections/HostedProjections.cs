@@ -15,18 +15,16 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Actors.Persistence.Projections;
 
 /// <summary>The projections of one actor system.</summary>
-internal sealed class HostedProjections(ExtendedActorSystem system) : IExtension
+/// <param name="decoderOf">Makes the decoder for the events of one class of entities.</param>
+internal sealed class HostedProjections(
+    ExtendedActorSystem system, IHostedNode host, IServiceProvider services, PersistenceGroups journals, JournalCodecs codecs,
+    ErasureRoles erasures, NodeLifecycle lifecycle, SkipGuard skips, Func<Source, Type, EntityEventDecoder> decoderOf)
 {
-    private readonly IHostedNode _host = IHostedNode.Of(system);
     private readonly Dictionary<string, IReplicatedGroup> _groups = [];
     private readonly ConcurrentDictionary<string, ProjectionParts> _started = [];
     private readonly string _clientName = $"client-{Random.Shared.Next():x8}";
 
     public IReplicatedGroup Control => GroupOf<ProjectionControl>(ProjectionControl.Group.Value);
-
-    private IServiceProvider Services => DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
-
-    public static HostedProjections Of(ActorSystem system) => system.WithExtension<HostedProjections, Id>();
 
     public IReplicatedGroup GroupOf<T>(string name)
     {
@@ -48,12 +46,12 @@ internal sealed class HostedProjections(ExtendedActorSystem system) : IExtension
                 $"projection '{name}': {source.Plugin} is no replicated journal: check the id of the plugin");
         }
 
-        var (journals, projection) = (PersistenceGroups.Of(system), Create<T>());
-        var ofEntities = (projection as IEntityProjection)?.DecoderIn(system, source);
+        var projection = Create<T>();
+        var ofEntities = projection is IEntityProjection typed ? decoderOf(source, typed.Entity) : null;
         var worker = new ProjectionWorker(new ProjectionParts
         {
             Name = name,
-            Node = _host.Node.Id.IsNone ? _clientName : _host.Node.Id.Value,
+            Node = host.Node.Id.IsNone ? _clientName : host.Node.Id.Value,
             Source = source,
             Settings = settings,
             Control = Control,
@@ -64,41 +62,36 @@ internal sealed class HostedProjections(ExtendedActorSystem system) : IExtension
             NewsOf = journals.NewsOf,
             Decode = ofEntities is null ? PlainDecoder(name, source) : ofEntities.Decode,
             FindForeignAsync = ofEntities is null ? ProjectionParts.ReadsAll : ofEntities.FindForeignAsync,
-            SkipObstacle = unreadable => SkipGuard.Obstacle(system, unreadable.TypeName),
-            Time = _host.Node.Time,
+            SkipObstacle = unreadable => skips.Obstacle(unreadable.TypeName),
+            Time = host.Node.Time,
             Random = Random.Shared,
             Log = Logging.GetLogger(system, typeof(T)),
         }, journals.Jobs);
         _started[name] = worker.Parts;
-        if (projection is not IStateMachine && DesignTimeTools.Of(Services) is not null)
+        if (projection is not IStateMachine && DesignTimeTools.Of(services) is not null)
             return;     // it would write to the real database
         worker.Start();
-        _host.Projections?.Add(name);
+        host.Projections?.Add(name);
         ProjectionMeter.Observe(worker, journals.Jobs.Stopping);
-        NodeLifecycle.Of(system).OnStop(NodeStage.Active, $"projection-{name}", worker.LeaveAsync);
+        lifecycle.OnStop(NodeStage.Active, $"projection-{name}", worker.LeaveAsync);
     }
 
     // In a roll-out, the next version of the projection must hear of an erasure. So the slice waits, and moves to another node.
     private DecodeEvent PlainDecoder(string name, Source source)
     {
-        var decoder = new EventDecoder(system, source.Plugin);
-        return (stored, content, offset) => ErasureMark.Is(content) && ErasureRoles.FindReader(system, name) is { } reader
+        var decoder = codecs.DecoderOf(source.Plugin);
+        return (stored, content, offset) => ErasureMark.Is(content) && erasures.FindReader(name) is { } reader
             ? throw new OperationFailedException(Outcome.Unavailable, $"this node would pass over an erasure, which {reader} asks for")
             : decoder.Decode(stored, content, offset);
     }
 
-    private IReplicatedGroup FindOrAdd<T>(GroupId id) => _host.Node.DescriptorOf(id)?.MachineType switch
+    private IReplicatedGroup FindOrAdd<T>(GroupId id) => host.Node.DescriptorOf(id)?.MachineType switch
     {
-        null => _host.AddGroup(id, id.Value, () => (IStateMachine)Create<T>()!, same => same),
-        var type when type.IsAssignableTo(typeof(T)) => _host.Node.Connect(id),
+        null => host.AddGroup(id, id.Value, () => (IStateMachine)Create<T>()!, same => same),
+        var type when type.IsAssignableTo(typeof(T)) => host.Node.Connect(id),
         var other => throw new ConfigurationException(
             $"group '{id}' has the state machine {other.Name}, but a projection needs it for {typeof(T).Name}: rename one"),
     };
 
-    public T Create<T>() => ActivatorUtilities.CreateInstance<T>(Services);
-
-    private sealed class Id : ExtensionIdProvider<HostedProjections>
-    {
-        public override HostedProjections CreateExtension(ExtendedActorSystem system) => new(system);
-    }
+    public T Create<T>() => ActivatorUtilities.CreateInstance<T>(services);
 }

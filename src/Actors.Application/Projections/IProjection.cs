@@ -19,18 +19,7 @@ public interface IProjection
 /// <summary>A projection that gets the events of one class of entities, and hears of their erasures.</summary>
 public interface IEntityProjection : IProjection
 {
-    /// <exception cref="ConfigurationException">The source does not have all events of that class.</exception>
-    internal IEntityDecoder DecoderIn(ExtendedActorSystem system, Source source);
-}
-
-/// <summary>Decodes the events of one class of entities, and finds the persistence ids of all others.</summary>
-internal interface IEntityDecoder
-{
-    /// <inheritdoc cref="FindForeignIds"/>
-    ValueTask<IReadOnlySet<string>> FindForeignAsync(JournalGroups journal, IEnumerable<string> persistenceIds);
-
-    /// <inheritdoc cref="DecodeEvent"/>
-    IReadOnlyList<EventEnvelope> Decode(StoredEvent stored, ReadOnlyMemory<byte> content, Offset offset);
+    internal Type Entity { get; }
 }
 
 /// <summary>Lets a <see cref="StateMachine{TCommand, TReply}"/> get a command for each event, exactly once.</summary>

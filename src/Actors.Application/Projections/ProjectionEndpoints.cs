@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
-using Actors.Hosting.Journals;
 using Actors.Hosting.Projections;
+using Actors.Persistence;
 using Actors.Replication.Operations;
 using Actors.Storage;
 using Akka.Actor;
@@ -198,12 +198,12 @@ internal static class ProjectionEndpoints
     });
 
     /// <summary>Without the restored copies, which no projection reads.</summary>
-    private static IEnumerable<IJournalView> JournalsOf(ApiRequest request) =>
-        IJournalFeature.ViewsOf(request.Get<ActorSystem>()).Where(journal => journal.Plugins.Count > 0);
+    private static IEnumerable<JournalView> JournalsOf(ApiRequest request) =>
+        request.Get<JournalViews>().All().Where(journal => journal.Plugins.Count > 0);
 
     private static KeyNotFoundException NoProjections(string name) => new($"there is no projection '{name}': no node calls AddProjection");
 
-    private static ProjectionRoster? RosterOf(ApiRequest request) => IHostedNode.Of(request.Get<ActorSystem>()).Projections;
+    private static ProjectionRoster? RosterOf(ApiRequest request) => request.Get<ProjectionAdmins>().Roster;
 
     private static async Task WithNameAsync(ApiRequest request, Func<string, Task> operation)
     {
@@ -217,13 +217,7 @@ internal static class ProjectionEndpoints
         }
     }
 
-    /// <summary>Null in a cluster without projections. Its application may have a group of that name.</summary>
-    private static ProjectionAdmin? AdminOf(ApiRequest request) =>
-        IHostedNode.Of(request.Get<ActorSystem>()).Node.DescriptorOf(ProjectionControl.Group)?.MachineType == typeof(ProjectionControl)
-            ? new ProjectionAdmin(
-                request.Replication.Group(ProjectionControl.Group), TimeProvider.System, RosterOf(request),
-                name => IDeclaresProjection.Find(request.Get<ActorSystem>(), name))
-            : null;
+    private static ProjectionAdmin? AdminOf(ApiRequest request) => request.Get<ProjectionAdmins>().Find();
 
     private static ProjectionEntry EntryOf(ProjectionStatus status) => new(status.Name, status.Source, [.. status.Slices.Select(EntryOf)]);
 

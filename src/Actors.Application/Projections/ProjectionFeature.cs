@@ -25,9 +25,7 @@ internal sealed class ProjectionFeature<T> : NodeFeature, IDeclaresProjection wh
 
         ProjectionName = name;
         settings = (settings ?? new ProjectionSettings()).Validated(name);
-        var control = GroupOf<ProjectionControl>(ProjectionControl.Group.Value);
-        InjectedGroups = typeof(T).IsAssignableTo(typeof(IStateMachine)) ? [control, GroupOf<T>(name)] : [control];
-        Steps = [StartStep.In(NodeStage.Application, system => HostedProjections.Of(system).Start<T>(name, source, settings))];
+        Steps = [StartStep.In(NodeStage.Application, parts => parts.Projections.Start<T>(name, source, settings))];
     }
 
     public string ProjectionName { get; }
@@ -36,10 +34,15 @@ internal sealed class ProjectionFeature<T> : NodeFeature, IDeclaresProjection wh
 
     public override IEnumerable<StartStep> Steps { get; }
 
-    public override IEnumerable<FeatureGroup> InjectedGroups { get; }
-
     public override IEnumerable<FeatureCheck> HealthChecks =>
-        [new("projections", (system, stop) => ProjectionHealth.CheckAsync(system.GetProjections(), stop))];
+        [new("projections", (parts, stop) => ProjectionHealth.CheckAsync(parts.System.GetProjections(), stop))];
+
+    public override IEnumerable<FeatureGroup> InjectedGroups(HostParts parts)
+    {
+        yield return GroupOf<ProjectionControl>(parts, ProjectionControl.Group.Value);
+        if (typeof(T).IsAssignableTo(typeof(IStateMachine)))
+            yield return GroupOf<T>(parts, ProjectionName);
+    }
 
     public override void Configure(AkkaConfigurationBuilder akka)
     {
@@ -47,14 +50,24 @@ internal sealed class ProjectionFeature<T> : NodeFeature, IDeclaresProjection wh
             NodeRole.Add(akka, ErasureRoles.OfProjection(ProjectionName));
     }
 
-    public bool IsReadModel(IStateMachine machine) => machine is T;
+    /// <summary>Lets the group of the read model hold queries back until it has caught up.</summary>
+    public override GroupSettings Adapt(GroupSettings group)
+    {
+        return group.Id.Value == ProjectionName ? group with { StateMachine = Create } : group;
+
+        // Another group may only have the name of a projection into a database or a handler.
+        IStateMachine Create()
+        {
+            var machine = group.StateMachine();
+            if (machine is T and ITypedMachine typed)
+                typed.Call.Projection = ProjectionName;
+            return machine;
+        }
+    }
 
     private static bool IsSender(Type? type) =>
         type is not null && (Senders.Contains(type.IsGenericType ? type.GetGenericTypeDefinition() : type) || IsSender(type.BaseType));
 
-    private static FeatureGroup GroupOf<TMachine>(string name) where TMachine : class => new(
-        name,
-        typeof(TMachine),
-        system => HostedProjections.Of(system).Create<TMachine>(),
-        system => HostedProjections.Of(system).GroupOf<TMachine>(name));
+    private static FeatureGroup GroupOf<TMachine>(HostParts parts, string name) where TMachine : class =>
+        new(name, typeof(TMachine), () => parts.Projections.Create<TMachine>(), () => parts.Projections.GroupOf<TMachine>(name));
 }

@@ -9,9 +9,11 @@ namespace Actors.Persistence.Projections;
 public static class ProjectionHosting
 {
     /// <summary>The operations on the projections that <c>AddProjection</c> has declared.</summary>
-    public static ProjectionAdmin GetProjections(this ActorSystem system) => new(
-        HostedProjections.Of(system).Control, SystemEnd.Of(system).Time, IHostedNode.Of(system).Projections,
-        name => IDeclaresProjection.Find(system, name));
+    public static ProjectionAdmin GetProjections(this ActorSystem system)
+    {
+        var parts = HostParts.Of(system);
+        return parts.ProjectionAdmins.Of(parts.Projections.Control, parts.End.Time);
+    }
 
     /// <summary>Waits until a projection has the events that a persistent actor has stored before this call.</summary>
     /// <param name="system">The actor system of any node that has the projection.</param>
@@ -26,7 +28,7 @@ public static class ProjectionHosting
         this ActorSystem system, string name, string persistenceId, TimeSpan? timeout = null, CancellationToken cancellation = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(persistenceId);
-        var parts = HostedProjections.Of(system).PartsOf(name);
+        var parts = HostParts.Of(system).Projections.PartsOf(name);
         return ProjectionWait.RunAsync(parts, persistenceId, timeout ?? ProjectionWait.DefaultTimeout, cancellation);
     }
 }

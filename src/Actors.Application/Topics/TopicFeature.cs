@@ -67,27 +67,27 @@ internal sealed class TopicFeature(string name, Type messages, IReadOnlyCollecti
     public void WarnOfUnreadable(Exception cause) =>
         Interlocked.Exchange(ref _log, null)?.Warning("the listeners of '{0}' get a gap in place of a message: {1}", name, cause.Message);
 
-    private void Start(ExtendedActorSystem system)
+    private void Start(HostParts parts)
     {
-        var isDeclared = system.Settings.Setup.Get<Declarations>().Value.Types.Any(each => each.Type.IsAssignableTo(messages));
+        var isDeclared = parts.Declarations.Types.Any(each => each.Type.IsAssignableTo(messages));
         if (!isDeclared && messages != typeof(string))
             throw new ConfigurationException($"the topic '{name}': {StoredOnlyJson.Unnamed(messages)}");
-        _log = Logging.GetLogger(system, typeof(TopicFeature));
-        var node = IHostedNode.Of(system).Node;
-        var timeout = RegionClient.TimeoutOf(system);
-        if (NodePlan.Of(system).Kind is NodeKind.Client)
+        _log = Logging.GetLogger(parts.System, typeof(TopicFeature));
+        var node = parts.Host.Node;
+        var timeout = RegionClient.TimeoutOf(parts.System);
+        if (parts.Plan.Kind is NodeKind.Client)
         {
             var bufferBytes = node.Memory!.DeliveriesOf(all.Count);
-            _started.SetResult(new ClientTopic(GatewayRouter.Of(system), name, bufferBytes, timeout, node.Jobs));
+            _started.SetResult(new ClientTopic(parts.Router, name, bufferBytes, timeout, node.Jobs));
             return;
         }
 
         // The buffer holds the same bytes as the member does, and no copies.
-        var broadcast = (BroadcastHandle)ReplicationExtension.Of(system).Broadcast;
+        var broadcast = (BroadcastHandle)parts.Disk.Broadcast;
         var group = broadcast.Group(name);
         OnNode = new NodeTopic(group, broadcast.BufferBytesOf(group.Settings.Id), timeout, node.Jobs)
         {
-            Gate = NodePlan.Of(system).ContractGate!,
+            Gate = parts.Plan.ContractGate!,
         };
         _started.SetResult(OnNode);
     }

@@ -30,10 +30,10 @@ internal sealed class EdgeListeners : IHostLifetime
     private static readonly object FromPeer = new();
 
     private readonly NetworkNode _node;
-    private readonly ReplicationExtension _replication;
+    private readonly HostedDiskNode _replication;
 
     /// <exception cref="ConfigurationException">An address is in use.</exception>
-    public EdgeListeners(NetworkNode node, ReplicationExtension replication, ILoggerFactory loggers)
+    public EdgeListeners(NetworkNode node, HostedDiskNode replication, ILoggerFactory loggers)
     {
         (_node, _replication) = (node, replication);
         var (settings, folder) = (node.Settings, Path.Combine(replication.Settings.DataDirectory, "edge"));

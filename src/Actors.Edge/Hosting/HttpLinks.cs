@@ -25,13 +25,13 @@ internal sealed class HttpLinks : IEdgeLinks, IDisposable
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly ReplicationExtension _replication;
+    private readonly HostedDiskNode _replication;
     private readonly HttpMessageInvoker _peers;
     private readonly OriginLinks _origins;
     private readonly HealthProbe _probe = new();
     private long _originBytes;
 
-    public HttpLinks(ReplicationExtension replication, LocalSettings settings)
+    public HttpLinks(HostedDiskNode replication, LocalSettings settings)
     {
         var handler = Origin.CreateHandler(new HttpCacheOptions(), _ => Encoding.Latin1);
         // The handler takes a secured stream as it is. Its own TLS could not send a renewed certificate with the intermediate ones.

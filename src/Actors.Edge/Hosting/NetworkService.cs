@@ -33,14 +33,13 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
     private readonly ClusterNode _cluster;
     private readonly HttpMessageInvoker? _authority;
 
-    public NetworkService(NetworkSettings settings, ActorSystem system, ILoggerFactory loggers)
+    public NetworkService(NetworkSettings settings, HostedDiskNode replication, ILoggerFactory loggers)
     {
-        var replication = ReplicationExtension.Of(system);
         _links = new HttpLinks(replication, settings.Local);
         _broadcast = replication.Settings.Nodes.ContainsKey(replication.Settings.Node) ? replication.Broadcast.Group(Group) : null;
         (_cluster, _authority) = (replication.Node, settings.Acme?.Connect());
         Node = new NetworkNode(settings, _cluster, replication.Replication.Group(Group), _links,
-            new NetworkTime(NodePlatform.Of(system).Clock, TimeProvider.System), loggers.CreateLogger("Actors.Edge"));
+            new NetworkTime(replication.Clock, TimeProvider.System), loggers.CreateLogger("Actors.Edge"));
         _listeners = settings.Self is null ? null : new EdgeListeners(Node, replication, loggers);
     }
 

@@ -10,7 +10,7 @@ using Google.Protobuf;
 namespace Actors.Hosting.Clients;
 
 /// <summary>The connections that client nodes have opened to this node. Answers take them too. They need no threads.</summary>
-internal sealed class ClientConnections(ExtendedActorSystem system) : IExtension
+internal sealed class ClientConnections(ExtendedActorSystem system, GatewayPort gateways)
 {
     /// <summary>A client node sends something each second. Its connection is closed after so many silent seconds.</summary>
     private const int LongestSilence = 10;
@@ -19,8 +19,6 @@ internal sealed class ClientConnections(ExtendedActorSystem system) : IExtension
     private volatile Senders? _receivers;
 
     public int Count => _open.Count;
-
-    public static ClientConnections Of(ActorSystem system) => system.WithExtension<ClientConnections, Id>();
 
     /// <summary>Keeps connections from now on. Until then, and on a client node, each one is closed at once.</summary>
     public void Serve(Senders receivers, Jobs jobs)
@@ -54,7 +52,7 @@ internal sealed class ClientConnections(ExtendedActorSystem system) : IExtension
     private Connection Add(string sentId, AssociationHandle handle, bool isCallsOnly)
     {
         var wantsGateway = _receivers is not null && sentId.StartsWith(GatewayPort.ClientMark, StringComparison.Ordinal);
-        var gateway = wantsGateway ? GatewayPort.Of(system).Open?.Invoke(handle) : null;
+        var gateway = wantsGateway ? gateways.Open?.Invoke(handle) : null;
         var id = isCallsOnly ? CallsOnlyVisits.Mark + sentId[CallsOnlyVisits.Mark.Length..] : sentId;
         var connection = new Connection(this, id, handle, system.Log) { Gateway = gateway, IsCallsOnly = isCallsOnly };
         while (!_open.TryAdd(id, connection))
@@ -164,10 +162,5 @@ internal sealed class ClientConnections(ExtendedActorSystem system) : IExtension
                     "requests to groups from {0} are dropped: its certificate is only for calls and topics", handle.RemoteAddress.Host);
             }
         }
-    }
-
-    private sealed class Id : ExtensionIdProvider<ClientConnections>
-    {
-        public override ClientConnections CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }

@@ -21,15 +21,15 @@ internal sealed class ClientFeature(ClientNodeSettings settings) : NodeFeature
     {
         get
         {
-            yield return StartStep.In(NodeStage.Replication, system => ClientExtension.Of(system));
+            yield return StartStep.In(NodeStage.Replication, parts => _ = parts.Client);
             if (JoinsNodes)
-                yield return StartStep.In(NodeStage.Membership, ClientJoin.Start);
+                yield return StartStep.In(NodeStage.Membership, parts => ClientJoin.Start(parts.System, parts.Client.Node, parts.Plan.ContractGate));
         }
     }
 
     public override IEnumerable<FeatureCheck> HealthChecks =>
     [
-        new("replication", (system, _) => ClientHealth.Ready(system), Probe: "ready"),
+        new("replication", (parts, _) => parts.ClientHealth.ReadyAsync(), Probe: "ready"),
         new("replication-live", _ => HealthCheckResult.Healthy()) { Probe = "live" },
         FeatureCheck.OfAkka,
     ];

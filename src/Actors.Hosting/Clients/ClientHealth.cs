@@ -8,21 +8,20 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Actors.Hosting.Clients;
 
 /// <summary>The health of a client node, from the groups and keyspaces that its application has asked for.</summary>
-internal static class ClientHealth
+internal sealed class ClientHealth(ClientNode client, Func<string?> whyShutOut)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Unhealthy when none of them serves, and degraded when some do. So one stuck shard does not stop the application.</summary>
-    public static async Task<HealthCheckResult> Ready(ActorSystem system)
+    public async Task<HealthCheckResult> ReadyAsync()
     {
-        var client = ClientExtension.Of(system).Client;
         if (client.View is { Up: [] } view)
             return HealthCheckResult.Unhealthy(view.Trouble);
-        if (NodePlan.WhyShutOut(system) is { } why)
+        if (whyShutOut() is { } why)
             return HealthCheckResult.Unhealthy(why);
         var replication = client.Node.Replication;
-        var checks = replication.Keyspaces.Select(name => OfKeyspaceAsync(client, (LateKeyspace)replication.Keyspace(name)))
-            .Append(OfGroupsAsync(client, replication.Groups));
+        var checks = replication.Keyspaces.Select(name => OfKeyspaceAsync((LateKeyspace)replication.Keyspace(name)))
+            .Append(OfGroupsAsync(replication.Groups));
         var lines = (await Task.WhenAll(checks).ConfigureAwait(false)).SelectMany(each => each).ToList();
         var troubles = lines.FindAll(line => line.Length > 0);
         var unreached = client.View.Unreached;
@@ -31,11 +30,11 @@ internal static class ClientHealth
             : new(troubles.Count < lines.Count ? HealthStatus.Degraded : HealthStatus.Unhealthy, string.Join("; ", troubles) + unreached);
     }
 
-    private static async Task<string[]> OfKeyspaceAsync(ClientNode client, LateKeyspace keyspace)
+    private async Task<string[]> OfKeyspaceAsync(LateKeyspace keyspace)
     {
         try
         {
-            return await OfGroupsAsync(client, (await keyspace.OpenedAsync(Limit, default).ConfigureAwait(false)).Shards)
+            return await OfGroupsAsync((await keyspace.OpenedAsync(Limit, default).ConfigureAwait(false)).Shards)
                 .ConfigureAwait(false);
         }
         catch (OperationFailedException e)
@@ -44,7 +43,7 @@ internal static class ClientHealth
         }
     }
 
-    private static Task<string[]> OfGroupsAsync(ClientNode client, IEnumerable<GroupId> groups) => Task.WhenAll(groups.Select(async group =>
+    private Task<string[]> OfGroupsAsync(IEnumerable<GroupId> groups) => Task.WhenAll(groups.Select(async group =>
         client.View.WhyWaits(group) is [_, ..] why ? why
         : TroubleOf(group, await client.Node.ClientOf(client.View.Copy.PresentOf(group)).StatusAsync(Limit).ConfigureAwait(false))));
 

@@ -28,11 +28,11 @@ internal sealed class ClientPeers : IPeers, IClosedPeers, INodeNetwork
     private volatile Ending? _ending;
 
     /// <param name="jobs">The connections end with them.</param>
-    public ClientPeers(ExtendedActorSystem system, ConnectionTls? tls, Jobs jobs)
+    public ClientPeers(ExtendedActorSystem system, NodePlatform platform, GatewayPort gateways, ConnectionTls? tls, Jobs jobs)
     {
         (_provider, _receivers, _tls, _jobs) = (system.Provider, new Senders(system, null), tls, jobs);
-        _platform = NodePlatform.Of(system);
-        _gateways = GatewayPort.Of(system);
+        _platform = platform;
+        _gateways = gateways;
         var mark = _gateways.Open is null ? ClientFrames.FetchesParts : GatewayPort.ClientMark;
         _id = mark + RandomNumberGenerator.GetHexString(ClientFrames.IdLength - mark.Length, lowercase: true);
         jobs.Repeat("close the connections to silent nodes", TimeSpan.FromSeconds(1), _ =>

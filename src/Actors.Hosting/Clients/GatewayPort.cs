@@ -15,7 +15,7 @@ internal interface IGatewayEnd
 
 /// <summary>Lets the calls of entities and topics share the connections of client nodes.</summary>
 /// <remarks>Not every process reads these frames. So the client marks its id, and the node speaks first.</remarks>
-internal sealed class GatewayPort : IExtension
+internal sealed class GatewayPort
 {
     /// <summary>Begins the id of a client that reads these frames. The second letter of any other id is a hexadecimal digit.</summary>
     public const string ClientMark = ClientFrames.FetchesParts + "g";
@@ -26,8 +26,6 @@ internal sealed class GatewayPort : IExtension
     /// <summary>Each other frame begins with a length that is not negative.</summary>
     private static ReadOnlySpan<byte> Prefix => [0xff, 0xff, 0xff, 0xff];
 
-    public static GatewayPort Of(ActorSystem system) => system.WithExtension<GatewayPort, Id>();
-
     public static ByteString Wrap(ReadOnlySpan<byte> content) => UnsafeByteOperations.UnsafeWrap((byte[])[.. Prefix, .. content]);
 
     public static bool TryUnwrap(ByteString frame, out ReadOnlyMemory<byte> content)
@@ -35,10 +33,5 @@ internal sealed class GatewayPort : IExtension
         var isOurs = frame.Span.StartsWith(Prefix);
         content = isOurs ? frame.Memory[Prefix.Length..] : default;
         return isOurs;
-    }
-
-    private sealed class Id : ExtensionIdProvider<GatewayPort>
-    {
-        public override GatewayPort CreateExtension(ExtendedActorSystem system) => new();
     }
 }

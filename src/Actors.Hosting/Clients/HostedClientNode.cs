@@ -13,31 +13,33 @@ using Akka.Event;
 namespace Actors.Hosting.Clients;
 
 /// <summary>Gives a <see cref="ClientNode"/> the sockets and the clock of a process.</summary>
-internal sealed class ClientExtension : IExtension, IHostedNode
+internal sealed class HostedClientNode : IHostedNode
 {
     private readonly ClientNodeSettings _setup;
 
-    private ClientExtension(ExtendedActorSystem system)
+    public HostedClientNode(
+        ExtendedActorSystem system, NodePlan plan, SystemEnd end, GatewayPort gateways, AkkaCheck akka, ProcessReports reports,
+        NodeLifecycle lifecycle)
     {
-        _setup = NodePlan.Of(system).Find<ClientFeature>()!.Settings;
+        _setup = plan.Find<ClientFeature>()!.Settings;
         if (_setup.Seeds.Count == 0 && system.Provider is not IClusterActorRefProvider)
             throw new ConfigurationException("actors.seeds is missing: a client node without Akka.Cluster needs such as [\"n1:4051\"]");
         if (_setup.Tls is not null)
             RefusedPeers.Survive(system);
         var log = Logging.GetLogger(system, typeof(ClientNode));
         var connections = new Jobs(TimeProvider.System, log);
-        var peers = new ClientPeers(system, TlsOf(system, log), connections);
+        var peers = new ClientPeers(system, plan.Platform, gateways, TlsOf(system, akka, log), connections);
         var parts = new NodeParts
         {
             Nodes = [],
             Peers = peers,
-            Clock = NodePlatform.Of(system).Clock,
-            Time = SystemEnd.Of(system).Time,
-            Ended = SystemEnd.Of(system).Ended,
+            Clock = plan.Platform.Clock,
+            Time = end.Time,
+            Ended = end.Ended,
             Random = Random.Shared,
             ActorOf = system.ActorOf,
             Log = log,
-            Client = _setup.Client with { Gate = NodePlan.Of(system).ContractGate },
+            Client = _setup.Client with { Gate = plan.ContractGate },
             ClientMemory = _setup.Memory,
         };
         var seeds = _setup.Seeds.Count > 0 ? $"actors.seeds = [{string.Join(", ", _setup.Seeds)}]" : "the members of the Akka cluster";
@@ -53,10 +55,10 @@ internal sealed class ClientExtension : IExtension, IHostedNode
             Node.Replication.Find(new GroupId(group));
         foreach (var keyspace in _setup.Keyspaces)
             Node.Replication.Keyspace(keyspace);
-        ProcessReports.Serve(system);
+        reports.Serve();
         if (_setup.Tls is { } identity)
             WatchCertificate(system, identity);
-        NodeLifecycle.Of(system).OnStop(NodeStage.Replication, "replication-jobs", Client.StopAsync);
+        lifecycle.OnStop(NodeStage.Replication, "replication-jobs", Client.StopAsync);
         system.WhenTerminated.ContinueWith(_ => Array.ForEach([Node.Jobs, connections], jobs => jobs.Stop()), TaskScheduler.Default);
 
         string Hint() => isCallsOnly && Client?.View.Nodes is null or []
@@ -69,8 +71,6 @@ internal sealed class ClientExtension : IExtension, IHostedNode
     public ClusterNode Node => Client.Node;
 
     public IReadOnlyDictionary<Type, KeyedGroup> GroupKeys => _setup.GroupKeys;
-
-    public static ClientExtension Of(ActorSystem system) => system.WithExtension<ClientExtension, Id>();
 
     public NodeId NodeAt(Address address) => Node.Metadata.NodeAt(MemberNames.HostAndPort(address));
 
@@ -86,16 +86,11 @@ internal sealed class ClientExtension : IExtension, IHostedNode
         system.ActorOf(CertificateWatch.Props(new NodeId(NodeIdentity.Client), identity), CertificateWatch.Name);
     }
 
-    private ConnectionTls? TlsOf(ActorSystem system, ILoggingAdapter log)
+    private ConnectionTls? TlsOf(ActorSystem system, AkkaCheck akka, ILoggingAdapter log)
     {
-        if (ConnectionTls.Of(system, log) is { } tls)
+        if (ConnectionTls.Read(system, akka, log) is { } tls)
             return tls;
         return _setup.Insecure || !Listening.HasTls(system.Settings.Config) ? null : throw new ConfigurationException(
             "actors.tls.folder is missing: a client node cannot use the TLS of Akka.Remote without a DotNettySslSetup with a validator");
-    }
-
-    private sealed class Id : ExtensionIdProvider<ClientExtension>
-    {
-        public override ClientExtension CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Actors.Clustering;
 using Actors.Hosting.Clients;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
@@ -19,11 +20,16 @@ public sealed class ReplicationConnection : IAsyncDisposable, IDisposable
         ConfigurationFactory.ParseString("akka { loglevel = OFF, stdout-loglevel = OFF }").WithFallback(ActorsConfig.Default);
 
     private readonly ActorSystem _system;
+    private readonly ClientNode _client;
 
-    private ReplicationConnection(ActorSystem system) => (_system, Replication) = (system, system.GetReplication());
+    private ReplicationConnection(ActorSystem system, ClientNode client)
+    {
+        _system = system;
+        _client = client;
+    }
 
     /// <summary>The groups and keyspaces, with commands as bytes.</summary>
-    public IReplication Replication { get; }
+    public IReplication Replication => _client.Node.Replication;
 
     /// <inheritdoc cref="IReplication.KeyValue"/>
     public KeyValueClient KeyValue(string name) => Replication.KeyValue(name);
@@ -51,14 +57,14 @@ public sealed class ReplicationConnection : IAsyncDisposable, IDisposable
         var system = ActorSystem.Create("client", client.Tls is { } tls ? setup.And(tls.ToSetup()) : setup);
         try
         {
-            var node = ClientExtension.Of(system).Client;
+            var node = HostParts.Of(system).Client.Client;
             for (var time = Stopwatch.StartNew(); node.View is { Up: [] } view; await Task.Delay(Pause, cancellation).ConfigureAwait(false))
             {
                 if (time.Elapsed > client.Client.RequestTimeout)
                     throw new OperationFailedException(Outcome.Unavailable, view.Trouble);
             }
 
-            return new ReplicationConnection(system);
+            return new ReplicationConnection(system, node);
         }
         catch
         {
@@ -69,7 +75,7 @@ public sealed class ReplicationConnection : IAsyncDisposable, IDisposable
 
     private Task CloseAsync()
     {
-        ClientExtension.Of(_system).Client.Node.Clients.Close();
+        _client.Node.Clients.Close();
         return _system.Terminate();
     }
 }

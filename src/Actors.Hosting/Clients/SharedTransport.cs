@@ -27,8 +27,9 @@ internal sealed class SharedTransport : Transport
         const BindingFlags Flags = BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions;
         _inner = (Transport)Activator.CreateInstance(type, Flags, null, [system, config], null)!;
         (System, Config, SchemeIdentifier, MaximumPayloadBytes) = (system, config, _inner.SchemeIdentifier, _inner.MaximumPayloadBytes);
-        _clients = ClientConnections.Of(system);
-        _port = SharedPort.Of(system);
+        var parts = HostParts.Of(system);
+        _clients = parts.ClientConnections;
+        _port = parts.SharedPort;
         _port.Transport = _inner;
     }
 

@@ -1,3 +1,5 @@
+using Actors.Hosting.Monitoring;
+using Actors.Replication;
 using Actors.Wire;
 using Akka.Actor;
 using Akka.Configuration;
@@ -18,8 +20,14 @@ internal abstract class NodeFeature
     /// <summary>Its jobs in <see cref="AkkaInternals"/>. They are checked before the first step of any feature.</summary>
     public virtual IEnumerable<AkkaUse> AkkaUses => [];
 
+    /// <summary>The state machines of its own groups. A restored copy of such a group needs them.</summary>
+    public virtual IEnumerable<Func<IStateMachine>> Machines => [];
+
     /// <summary>The groups that the application's services may ask for. <see cref="IHostedNode.AddGroup"/> starts a group.</summary>
-    public virtual IEnumerable<FeatureGroup> InjectedGroups => [];
+    public virtual IEnumerable<FeatureGroup> InjectedGroups(HostParts parts) => [];
+
+    /// <summary>Gets the settings of each group of a node with a disk, before the group starts.</summary>
+    public virtual GroupSettings Adapt(GroupSettings group) => group;
 
     /// <summary>Throws a <see cref="ConfigurationException"/> for a service that the feature will lack, before the folder opens.</summary>
     public virtual void RequireServices(IServiceProvider services, Config hocon)
@@ -32,18 +40,21 @@ internal abstract class NodeFeature
     }
 
     /// <summary>Why this process must fail its probes, although its groups work; usually null.</summary>
-    public virtual string? WhyShutOut(ActorSystem system) => null;
+    public virtual string? WhyShutOut(HostParts parts) => null;
 
     /// <summary>Why the feature cannot serve yet; usually null. Nobody asks any more once the node has served.</summary>
-    public virtual Task<string?> WhyStartingAsync(ActorSystem system) => Task.FromResult<string?>(null);
+    public virtual Task<string?> WhyStartingAsync(HostParts parts) => Task.FromResult<string?>(null);
+
+    /// <summary>Adds to what this process tells the others about itself.</summary>
+    public virtual Task<ProcessReport> AddToReportAsync(HostParts parts, ProcessReport report) => Task.FromResult(report);
 }
 
 /// <summary>What a feature does in one stage of the start.</summary>
-internal sealed record StartStep(NodeStage Stage, Func<ExtendedActorSystem, Task> RunAsync)
+internal sealed record StartStep(NodeStage Stage, Func<HostParts, Task> RunAsync)
 {
-    public static StartStep In(NodeStage stage, Action<ExtendedActorSystem> run) => new(stage, system =>
+    public static StartStep In(NodeStage stage, Action<HostParts> run) => new(stage, parts =>
     {
-        run(system);
+        run(parts);
         return Task.CompletedTask;
     });
 }
@@ -51,15 +62,15 @@ internal sealed record StartStep(NodeStage Stage, Func<ExtendedActorSystem, Task
 /// <summary>A health check with the tag <c>replication</c>.</summary>
 /// <param name="Probe">The further tag <c>ready</c> or <c>live</c>; null for a check that fails no probe.</param>
 internal sealed record FeatureCheck(
-    string Name, Func<ActorSystem, CancellationToken, Task<HealthCheckResult>> RunAsync, string? Probe = null)
+    string Name, Func<HostParts, CancellationToken, Task<HealthCheckResult>> RunAsync, string? Probe = null)
 {
-    public FeatureCheck(string name, Func<ActorSystem, HealthCheckResult> run) : this(name, (system, _) => Task.FromResult(run(system)))
+    public FeatureCheck(string name, Func<HostParts, HealthCheckResult> run) : this(name, (parts, _) => Task.FromResult(run(parts)))
     {
     }
 
     /// <summary>Degraded while Akka lacks an internal that this process uses.</summary>
-    public static FeatureCheck OfAkka { get; } = new("akka-internals", system =>
-        AkkaCheck.Of(system).Trouble is { } trouble ? HealthCheckResult.Degraded(trouble) : HealthCheckResult.Healthy());
+    public static FeatureCheck OfAkka { get; } = new("akka-internals", parts =>
+        parts.AkkaCheck.Trouble is { } trouble ? HealthCheckResult.Degraded(trouble) : HealthCheckResult.Healthy());
 
     public string[] Tags => Probe is null ? ["replication"] : ["replication", Probe];
 }

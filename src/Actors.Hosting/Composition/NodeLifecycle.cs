@@ -8,16 +8,14 @@ using Akka.Event;
 namespace Actors.Hosting;
 
 /// <summary>Starts the features of a <see cref="NodePlan"/> stage by stage, and stops them in the reverse order.</summary>
-internal sealed class NodeLifecycle(ExtendedActorSystem system) : IExtension
+internal sealed class NodeLifecycle(HostParts parts)
 {
-    private readonly ILoggingAdapter _log = Logging.GetLogger(system, typeof(NodeLifecycle));
+    private readonly ILoggingAdapter _log = parts.LogOf<NodeLifecycle>();
     private readonly Lock _startOfNode = new();
     private readonly List<(NodeFeature Feature, StartStep Step)> _pending =
-        [.. from feature in NodePlan.Of(system).Features from step in feature.Steps orderby step.Stage select (feature, step)];
+        [.. from feature in parts.Plan.Features from step in feature.Steps orderby step.Stage select (feature, step)];
     private ExceptionDispatchInfo? _failure;
     private volatile bool _hasNode;
-
-    public static NodeLifecycle Of(ActorSystem system) => system.WithExtension<NodeLifecycle, Id>();
 
     /// <summary>Runs the stages up to <see cref="NodeStage.Replication"/>, once. Any thread may call it, also from those stages.</summary>
     public void StartNode()
@@ -31,7 +29,7 @@ internal sealed class NodeLifecycle(ExtendedActorSystem system) : IExtension
             {
                 if (_hasNode)
                     return;
-                AkkaCheck.Of(system).Require(NodePlan.Of(system).AkkaUses);
+                parts.AkkaCheck.Require(parts.Plan.AkkaUses);
                 RunAsync((_, stage) => stage <= NodeStage.Replication).GetAwaiter().GetResult();
                 _hasNode = true;
             }
@@ -63,7 +61,7 @@ internal sealed class NodeLifecycle(ExtendedActorSystem system) : IExtension
 
     /// <summary>Adds work for an orderly stop. All work of one phase of Akka's shutdown runs at the same time, for about 5 s.</summary>
     public void OnStop(NodeStage stage, string name, Func<Task> stop) =>
-        CoordinatedShutdown.Get(system).AddTask(PhaseOf(stage), name, async () =>
+        CoordinatedShutdown.Get(parts.System).AddTask(PhaseOf(stage), name, async () =>
         {
             var time = Stopwatch.StartNew();
             await stop().ConfigureAwait(false);
@@ -92,7 +90,7 @@ internal sealed class NodeLifecycle(ExtendedActorSystem system) : IExtension
             var time = Stopwatch.StartNew();
             try
             {
-                await due.Step.RunAsync(system).ConfigureAwait(false);
+                await due.Step.RunAsync(parts).ConfigureAwait(false);
             }
             catch (Exception e)
             {
@@ -102,10 +100,5 @@ internal sealed class NodeLifecycle(ExtendedActorSystem system) : IExtension
 
             _log.Debug("stage {0}: {1} has started in {2} ms", due.Step.Stage, name, time.ElapsedMilliseconds);
         }
-    }
-
-    private sealed class Id : ExtensionIdProvider<NodeLifecycle>
-    {
-        public override NodeLifecycle CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }

@@ -11,7 +11,7 @@ namespace Actors.Hosting;
 /// <summary>What a process is in its cluster.</summary>
 internal enum NodeKind { Node, Client, Development, Test }
 
-/// <summary>The features of a node, and its platform. It never changes. Features find each other here.</summary>
+/// <summary>The features of a node, and its platform. It never changes.</summary>
 internal sealed class NodePlan(NodePlatform platform, ImmutableArray<NodeFeature> features) : Setup
 {
     public static readonly NodePlan Empty = new(NodePlatform.Machine, []);
@@ -31,17 +31,14 @@ internal sealed class NodePlan(NodePlatform platform, ImmutableArray<NodeFeature
     public bool JoinsByAddress => Has<AddressedNodeFeature>() || Find<ClientFeature>() is { Address: not null };
 
     /// <summary>Null for a process that compares no contracts.</summary>
-    public ContractGate? ContractGate => Find<IComparesContracts>()?.Gate;
+    public IComparesContracts? Contracts => Find<IComparesContracts>();
+
+    public ContractGate? ContractGate => Contracts?.Gate;
 
     public IReadOnlyList<AkkaUse> AkkaUses => [.. features.SelectMany(feature => feature.AkkaUses)];
 
-    public static NodePlan Of(ActorSystem system) => system.Settings.Setup.Get<NodePlan>().GetOrElse(Empty);
-
     /// <summary>The features that the builder has so far.</summary>
     public static NodePlan Of(AkkaConfigurationBuilder akka) => akka.Setups.OfType<NodePlan>().SingleOrDefault(Empty);
-
-    public static string? WhyShutOut(ActorSystem system) =>
-        Of(system).Features.Select(feature => feature.WhyShutOut(system)).FirstOrDefault(why => why is not null);
 
     public NodePlan With(params IEnumerable<NodeFeature> more) => new(platform, features.AddRange(more));
 

@@ -30,8 +30,6 @@ internal record NodePlatform
     /// <summary>True when the load of the machine and the time for compiling matter.</summary>
     public bool HasRealTime => Clock is SystemClock;
 
-    public static NodePlatform Of(ActorSystem system) => NodePlan.Of(system).Platform;
-
     private static async Task<bool> RefusesSocketAsync(Address address, TimeSpan timeout)
     {
         using var limit = new CancellationTokenSource(timeout);

@@ -36,7 +36,7 @@ internal static class PlanHosting
             feature.Configure(akka);
             Replace(akka, NodePlan.Of(akka).With(feature));
             foreach (var check in feature.HealthChecks)
-                akka.WithHealthCheck(check.Name, (system, _, stop) => check.RunAsync(system, stop), tags: check.Tags);
+                akka.WithHealthCheck(check.Name, (system, _, stop) => check.RunAsync(HostParts.Of(system), stop), tags: check.Tags);
         }
 
         return akka;
@@ -61,7 +61,7 @@ internal static class PlanHosting
         else if (stage >= NodeStage.Replication)        // the earlier stages start with the node
             akka.WithActors(new ActorStarter(StartAsync));
 
-        Task StartAsync(ActorSystem system, IActorRegistry _) => NodeLifecycle.Of(system).StartAsync(feature, stage, declared);
+        Task StartAsync(ActorSystem system, IActorRegistry _) => HostParts.Of(system).Lifecycle.StartAsync(feature, stage, declared);
     }
 
     private static void Replace(AkkaConfigurationBuilder akka, NodePlan plan)

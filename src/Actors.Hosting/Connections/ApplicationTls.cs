@@ -13,13 +13,13 @@ internal static class ApplicationTls
 {
     private const string UsesThumbprint = "use-thumbprint-over-file";
 
-    /// <summary>For settings without a validator. <see cref="ConnectionTls.Of"/> reads the others.</summary>
+    /// <summary>For settings without a validator. <see cref="ConnectionTls.Read"/> reads the others.</summary>
     /// <param name="config">The block <c>akka.remote.dot-netty.tcp</c>.</param>
     /// <exception cref="ConfigurationException">The settings name no certificate.</exception>
-    public static ConnectionTls Of(ActorSystem system, Config config, ILoggingAdapter log)
+    public static ConnectionTls Read(ActorSystem system, Config config, AkkaCheck akka, ILoggingAdapter log)
     {
         var ssl = system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true } given ? given.Value : Read(config.GetConfig("ssl"));
-        var certificate = new ApplicationCertificate(ssl, AkkaCheck.Of(system), log);
+        var certificate = new ApplicationCertificate(ssl, akka, log);
         return new ConnectionTls(certificate, CheckOf(ssl, log), log) { IsMutual = ssl.RequireMutualAuthentication };
     }
 

@@ -26,11 +26,11 @@ internal sealed class ConnectionTls(ApplicationCertificate? own, CertificateVali
     public bool AdmitsCallsOnly { get; set; }
 
     /// <summary>Null unless the system has a setup for TLS with a validator.</summary>
-    public static ConnectionTls? Of(ActorSystem system, ILoggingAdapter log)
+    public static ConnectionTls? Read(ActorSystem system, AkkaCheck akka, ILoggingAdapter log)
     {
         if (system.Settings.Setup.Get<DotNettySslSetup>() is not { HasValue: true, Value: { CustomValidator: { } check } ssl })
             return null;
-        var certificate = check.Target is NodeIdentity ? null : new ApplicationCertificate(ssl, AkkaCheck.Of(system), log);
+        var certificate = check.Target is NodeIdentity ? null : new ApplicationCertificate(ssl, akka, log);
         return new ConnectionTls(certificate, check, log);
     }
 

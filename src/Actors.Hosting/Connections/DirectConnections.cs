@@ -3,6 +3,8 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Actors.Hosting.Configuration;
+using Actors.Timing;
+using Actors.Wire;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -15,7 +17,7 @@ namespace Actors.Hosting.Connections;
 /// connections for its own messages. It learns the port of another process through Akka.Remote, so direct connections need no configuration. Where none can be opened, messages go by
 /// Akka.Remote.
 /// </remarks>
-internal sealed class DirectConnections : IExtension
+internal sealed class DirectConnections
 {
     private const string Tcp = "akka.remote.dot-netty.tcp";
 
@@ -32,18 +34,17 @@ internal sealed class DirectConnections : IExtension
     private readonly DirectConnectionSettings _settings;
     private readonly ILoggingAdapter _log;
 
-    public DirectConnections(ExtendedActorSystem system)
+    public DirectConnections(ExtendedActorSystem system, NodeSettings? node, NodePlatform platform, AkkaCheck akka)
     {
         _log = Logging.GetLogger(system, this);
         var config = system.Settings.Config.GetConfig(Tcp);
         MaxMessageBytes = (int)(config.GetByteSize("maximum-frame-size") ?? 128_000);
-        var node = NodePlan.Of(system).Settings;
-        var platform = NodePlatform.Of(system);
+        Clock = platform.Clock;
         Backoff = new QuarantineBackoff(platform.Clock);
         _settings = node?.Direct ?? DirectBlock.Read(system.Settings.Config).Validated();
         Senders = new Senders(system, node?.Faults);
         var isSecured = config.GetBoolean("enable-ssl");
-        _tls = isSecured ? ConnectionTls.Of(system, _log) : null;
+        _tls = isSecured ? ConnectionTls.Read(system, akka, _log) : null;
         AreAllowed = platform.HasSockets && _settings.Enabled && (!isSecured || _tls is not null);
         if (AreAllowed)
             Listen(config);
@@ -68,6 +69,8 @@ internal sealed class DirectConnections : IExtension
     /// <summary>The port to which other processes connect. 0 when this process accepts no direct connections.</summary>
     public int PublicPort => Listener is null ? 0 : _settings.PublicPort ?? Listener.Port;
 
+    public IClock Clock { get; }
+
     public Senders Senders { get; }
 
     public IActorRef Keeper { get; }
@@ -76,8 +79,6 @@ internal sealed class DirectConnections : IExtension
 
     /// <summary>Called when a process refuses direct connections, with the reason, and with null when that has ended.</summary>
     public Action<Address, string?> Refused { get; set; } = (_, _) => { };
-
-    public static DirectConnections Of(ActorSystem system) => system.WithExtension<DirectConnections, Id>();
 
     /// <summary>The route to the process at <paramref name="address"/>.</summary>
     public Route To(Address address) => _routes.GetOrAdd(address, to => new Route(to, Keeper, Backoff));
@@ -113,10 +114,5 @@ internal sealed class DirectConnections : IExtension
         {
             _log.Warning("other processes send their messages by Akka.Remote, which is slower, because direct connections cannot be accepted on {0}: {1}", host, e.Message);
         }
-    }
-
-    private sealed class Id : ExtensionIdProvider<DirectConnections>
-    {
-        public override DirectConnections CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }

@@ -10,11 +10,12 @@ internal sealed class PeerFeature : NodeFeature
 {
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Replication, Start)];
 
-    private static void Start(ActorSystem system)
+    private static void Start(HostParts parts)
     {
-        var host = ReplicationExtension.Of(system);
-        ClientConnections.Of(system).Serve(DirectConnections.Of(system).Senders, host.Node.Jobs);
-        ProcessReports.Serve(system);
+        var system = parts.System;
+        var host = parts.Disk;
+        parts.ClientConnections.Serve(parts.DirectConnections.Senders, host.Node.Jobs);
+        parts.Reports.Serve();
         system.ActorOf(MembershipHints.Props(host.Peers, host.Node.Replicas, host.Node.Participants), MembershipHints.Name);
         if (host.Settings.Tls is { } tls)
             system.ActorOf(CertificateWatch.Props(host.Settings.Node, tls, host.Labels), CertificateWatch.Name);

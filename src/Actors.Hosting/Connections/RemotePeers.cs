@@ -40,13 +40,15 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
     /// <param name="system">This node's system; it must have its remoting address.</param>
     /// <param name="nodes">All nodes.</param>
     /// <param name="delayTo">How long messages to a node are held back; null for not at all.</param>
-    public RemotePeers(ExtendedActorSystem system, IReadOnlyDictionary<NodeId, NodeAddress> nodes, Func<NodeId, TimeSpan>? delayTo = null)
+    public RemotePeers(
+        ExtendedActorSystem system, IClock clock, DirectConnections connections, ClientConnections clientNodes,
+        IReadOnlyDictionary<NodeId, NodeAddress> nodes, Func<NodeId, TimeSpan>? delayTo = null)
     {
-        _clock = NodePlatform.Of(system).Clock;
+        _clock = clock;
         _delayTo = delayTo;
         _provider = system.Provider;
-        _connections = DirectConnections.Of(system);
-        _clientNodes = ClientConnections.Of(system);
+        _connections = connections;
+        _clientNodes = clientNodes;
         _nodes = new(nodes.Where(node => node.Value != NodeAddress.FromCluster));
     }
 

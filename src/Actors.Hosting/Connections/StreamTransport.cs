@@ -24,6 +24,7 @@ internal sealed class StreamTransport : Transport
     private readonly TaskCompletionSource<IAssociationEventListener> _akka = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly HashSet<StreamAssociation> _open = [];    // also the lock
     private readonly List<Socket> _handshakes = [];         // oldest first
+    private readonly ClientConnections _clients;
     private readonly ConnectionTls? _tls;
     private readonly TimeSpan _openingLimit;
     private Socket? _listener;
@@ -38,7 +39,10 @@ internal sealed class StreamTransport : Transport
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size") ?? 128_000;
         _openingLimit = config.GetTimeSpan("connection-timeout");
         var log = Logging.GetLogger(system, typeof(StreamTransport));
-        _tls = !isSecured ? null : ConnectionTls.Of(system, log) ?? ApplicationTls.Of(system, config, log);
+        var parts = HostParts.Of(system);
+        _clients = parts.ClientConnections;
+        if (isSecured)
+            _tls = ConnectionTls.Read(system, parts.AkkaCheck, log) ?? ApplicationTls.Read(system, config, parts.AkkaCheck, log);
         if (!HasDefaultFrames(config))
         {
             throw new ConfigurationException(
@@ -153,7 +157,7 @@ internal sealed class StreamTransport : Transport
             var isCallsOnly = _tls?.IsCallsOnly(stream) is true;
             var association = Open(stream, AddressOf($"{from.Address}", from.Port));
             if (isCallsOnly)
-                ClientConnections.Of(System).AddCallsOnly(association);     // neither Akka.Remote nor another protocol sees it
+                _clients.AddCallsOnly(association);     // neither Akka.Remote nor another protocol sees it
             else
                 akka.Notify(new InboundAssociation(association));
         }

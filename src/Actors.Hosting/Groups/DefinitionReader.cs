@@ -61,7 +61,7 @@ internal sealed class DefinitionReader(NodeSettings node) : IDefinitionReader
     public bool AddsLater(string group) => Features.Any(feature => feature.Name == group);
 
     public bool IsOfProjection(string group, string stateMachine, byte[] lastKey) =>
-        MachineNames.Of(typeof(ProjectionControl)).Accepts(stateMachine) || ProjectedState.IsOffsetOf(group, lastKey);
+        stateMachine == ProjectionRoster.ControlMachine || ProjectedState.IsOffsetOf(group, lastKey);
 
     /// <summary>The name of a state machine, with only the characters that a setting may have.</summary>
     private static string SettingFor(string stateMachine) =>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Actors.Clustering;
-using Actors.Hosting.Journals;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -11,7 +10,7 @@ using Akka.Event;
 namespace Actors.Hosting;
 
 /// <summary>Starts the <see cref="Catalog"/> of a node, and offers it to the application.</summary>
-internal sealed class GroupCatalog : IGroupCatalog, IExtension
+internal sealed class GroupCatalog : IGroupCatalog
 {
     private static readonly IReadOnlyDictionary<string, string> NoSettings = ImmutableDictionary<string, string>.Empty;
 
@@ -19,12 +18,11 @@ internal sealed class GroupCatalog : IGroupCatalog, IExtension
     private readonly DefinitionReader _reader;
     private readonly Catalog? _catalog;
 
-    public GroupCatalog(DiskNode node, NodeSettings settings, ActorSystem system)
+    public GroupCatalog(DiskNode node, NodeSettings settings, DefinitionReader reader, ILoggingAdapter log)
     {
         _node = node;
-        var journals = NodePlan.Of(system).Features.OfType<IJournalFeature>().Select(journal => journal.Machine).Take(1);
-        _reader = new(settings) { Features = FeatureGroup.AllOf(system), JournalMachines = [.. journals] };
-        _catalog = node.Root is null ? null : node.StartCatalog(_reader, Logging.GetLogger(system, typeof(GroupCatalog)));
+        _reader = reader;
+        _catalog = node.Root is null ? null : node.StartCatalog(_reader, log);
         _catalog?.Released.StartIfNeeded(_reader.ReleasedGroup, isExpected: settings.IsWholeNode);
     }
 

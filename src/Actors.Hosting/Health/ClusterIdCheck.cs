@@ -14,11 +14,11 @@ internal static class ClusterIdCheck
     {
         var lacksId = settings.Joining is { Id: null } && Environment.GetEnvironmentVariable(ManagedVariable) != "1";
         var hasTls = settings.Tls is not null || settings.HasOwnTls;
-        return lacksId && hasTls ? [new FeatureCheck("cluster-id", Check)] : [];
+        return lacksId && hasTls ? [new FeatureCheck("cluster-id", parts => Check(parts.Disk.Node))] : [];
     }
 
     // Before the cluster has begun, there is no id to ask for.
-    private static HealthCheckResult Check(ActorSystem system) => ReplicationExtension.Of(system).Node.Root?.Local.Identity is { } identity
+    private static HealthCheckResult Check(DiskNode node) => node.Root?.Local.Identity is { } identity
         ? HealthCheckResult.Degraded("empty data folders would begin a second cluster: if this one has your data, "
             + $"set actors.cluster-id = {ClusterIdentity.TextOf(identity.Id)} and restart")
         : HealthCheckResult.Healthy();

@@ -8,19 +8,18 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Actors.Hosting;
 
 /// <summary>The health of this node's replicas, from their own reports.</summary>
-internal static class ReplicationHealth
+internal sealed class ReplicationHealth(HostedDiskNode host, Func<string?> whyShutOut)
 {
     /// <summary>How long the replicas have to answer.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Ready when this node's replica of every group knows the primary, and is a member if its node belongs to the group. Then this node can answer requests.</summary>
-    public static async Task<HealthCheckResult> Ready(ActorSystem system)
+    public async Task<HealthCheckResult> ReadyAsync()
     {
         if (OutOfMemory.HasHappened)
             return HealthCheckResult.Unhealthy(OutOfMemory.Line);
-        var extension = ReplicationExtension.Of(system);
-        var (replication, root) = (extension.Replication, extension.Node.Root?.Local);
-        if ((root?.Refusal ?? extension.Probes.WhyNotRestored ?? NodePlan.WhyShutOut(system)) is { } refusal)
+        var (replication, root) = (host.Replication, host.Node.Root?.Local);
+        if ((root?.Refusal ?? host.Probes.WhyNotRestored ?? whyShutOut()) is { } refusal)
             return HealthCheckResult.Unhealthy(refusal);
         var copies = RestoredCopy.UnfinishedIn(root?.Copy);
         var statuses = (await replication.StatusAsync(Limit).ConfigureAwait(false)).ToLookup(status => status.Group);
@@ -37,7 +36,7 @@ internal static class ReplicationHealth
         var areNew = troubles.TrueForAll(IsNew);
         if (troubles.Count > 0 && root?.Condition.Length > 0)
             troubles.Add(HealthCheckResult.Degraded(root.Condition));
-        extension.NewGroups.WasReady |= troubles.Count == 0 && statuses.Count > 0;
+        host.NewGroups.WasReady |= troubles.Count == 0 && statuses.Count > 0;
         var lines = string.Join("; ", troubles.Select(result => result.Description));
         return troubles.Count == 0 ? HealthCheckResult.Healthy()
             : areNew ? NewGroups.Degraded(lines)
@@ -50,10 +49,10 @@ internal static class ReplicationHealth
         HealthCheckResult OfAny(GroupId group) =>
             OfAddedGroup(group, statuses) is not { } added ? Of(group) : IsNew(Of(group)) ? NewGroups.Degraded(added.Description) : added;
 
-        HealthCheckResult Of(GroupId group) => extension.NewGroups.OfGroup(root, extension.Node.SettingsOf(group), [.. statuses[group]])
+        HealthCheckResult Of(GroupId group) => host.NewGroups.OfGroup(root, host.Node.SettingsOf(group), [.. statuses[group]])
             ?? OfGroup(group, replication.Node, [.. statuses[group]]);
 
-        HealthCheckResult OfKeyspace(Keyspace keyspace) => extension.NewGroups.OfKeyspace(root, keyspace);
+        HealthCheckResult OfKeyspace(Keyspace keyspace) => host.NewGroups.OfKeyspace(root, keyspace);
     }
 
     /// <summary>Degraded when a group is not founded because a node that serves other groups does not know it yet; else null.</summary>
@@ -81,11 +80,11 @@ internal static class ReplicationHealth
     }
 
     /// <summary>Live while the replicas answer. A replica that is out of service also answers, because a restart would not help it.</summary>
-    public static async Task<HealthCheckResult> Live(ActorSystem system)
+    public async Task<HealthCheckResult> LiveAsync()
     {
         if (OutOfMemory.HasHappened)
             return HealthCheckResult.Unhealthy(OutOfMemory.Line);
-        var replication = ReplicationExtension.Of(system).Replication;
+        var replication = host.Replication;
         var statuses = await replication.StatusAsync(Limit).ConfigureAwait(false);
         var answers = statuses.Any(status => status.Node == replication.Node && !status.HasAny(ReplicaCondition.CallHangs));
         return answers || replication.Groups.Count == 0
@@ -94,9 +93,9 @@ internal static class ReplicationHealth
     }
 
     /// <summary>Degraded while the copies of a keyspace break its promise, or a region waits for nodes.</summary>
-    public static HealthCheckResult Placement(ActorSystem system)
+    public HealthCheckResult Placement()
     {
-        var regions = ReplicationExtension.Of(system).Node.Regions;
+        var regions = host.Node.Regions;
         List<string> lines = [.. regions.Waits.Select(wait => wait.Line), .. regions.Breaches];
         return lines.Count == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(string.Join("; ", lines));
     }

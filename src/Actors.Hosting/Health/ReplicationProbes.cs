@@ -24,17 +24,18 @@ public static class ReplicationProbes
 
     internal static async Task<HealthCheckResult> ServingAsync(ActorSystem system)
     {
-        if (IHostedNode.Of(system) is not ReplicationExtension node)
-            return await ClientHealth.Ready(system).ConfigureAwait(false);
+        var parts = HostParts.Of(system);
+        if (parts.Host is not HostedDiskNode node)
+            return await parts.ClientHealth.ReadyAsync().ConfigureAwait(false);
 
         // Features wait for the cluster, so their reasons would hide the cause.
-        var fault = OutOfMemory.HasHappened ? OutOfMemory.Line : node.Probes.WhyNotJoined ?? NodePlan.WhyShutOut(system);
+        var fault = OutOfMemory.HasHappened ? OutOfMemory.Line : node.Probes.WhyNotJoined ?? parts.WhyShutOut();
         var reasons = fault is not null ? [fault] : await node.Probes.WhyNotServingAsync().ConfigureAwait(false);
-        return ResultOf(reasons.Count > 0 ? reasons : await FirstReadiness.Of(system).WhyNotYetAsync().ConfigureAwait(false));
+        return ResultOf(reasons.Count > 0 ? reasons : await parts.FirstReadiness.WhyNotYetAsync().ConfigureAwait(false));
     }
 
     internal static async Task<HealthCheckResult> CanStopAsync(ActorSystem system) =>
-        ResultOf(IHostedNode.Of(system) is ReplicationExtension node ? await node.Probes.WhyNeededAsync().ConfigureAwait(false) : []);
+        ResultOf(HostParts.Of(system).Host is HostedDiskNode node ? await node.Probes.WhyNeededAsync().ConfigureAwait(false) : []);
 
     private static HealthCheckResult ResultOf(IReadOnlyList<string> reasons) =>
         reasons.Count == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(string.Join("; ", reasons.Take(NamedReasons)));

@@ -1,3 +1,5 @@
+using Actors.Clustering;
+using Actors.Replication;
 using Akka.Actor;
 using Akka.Cluster;
 
@@ -9,12 +11,12 @@ internal static class ClientJoin
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
-    public static void Start(ActorSystem system)
+    public static void Start(ActorSystem system, ClusterNode node, ContractGate? gate)
     {
-        var (node, cluster) = (IHostedNode.Of(system).Node, Cluster.Get(system));
+        var cluster = Cluster.Get(system);
         node.Jobs.Start("join the nodes' Akka cluster", async stop =>
         {
-            if (NodePlan.Of(system).ContractGate is { } gate)
+            if (gate is not null)
                 await gate.Opened.WaitAsync(stop).ConfigureAwait(false);
             for (List<string> asked = []; cluster.State.Members.IsEmpty; await Task.Delay(Interval, stop).ConfigureAwait(false))
             {

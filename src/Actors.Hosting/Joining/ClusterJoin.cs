@@ -21,18 +21,24 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
     private readonly NodeId _self;
     private readonly SortedDictionary<NodeId, IActorRef> _others = [];
     private readonly Cluster _cluster = Cluster.Get(Context.System);
-    private readonly IClock _clock = NodePlatform.Of(Context.System).Clock;
+    private readonly IClock _clock;
+    private readonly NodeLifecycle _lifecycle;
     private readonly RemotePeers _peers;
-    private readonly ReplicationExtension _replication;
+    private readonly HostedDiskNode _replication;
     private readonly Action _restart;
-    private readonly ContractGate? _gate = NodePlan.Of(Context.System).ContractGate;
+    private readonly ContractGate? _gate;
     private readonly HashSet<Address> _nodeAddresses = [];      // an application may add members that are no nodes
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private IReadOnlyList<NodeId> _voters = [];
     private ClusterFounding? _founding;     // null until the voters are known
 
-    public ClusterJoin(ReplicationExtension replication, Action restart)
+    /// <summary>Create it at top level under <see cref="Name"/>, where the other nodes look for it.</summary>
+    /// <param name="restart">Restarts this node. A node must restart to change to another cluster.</param>
+    public ClusterJoin(HostedDiskNode replication, ContractGate? gate, NodeLifecycle lifecycle, Action restart)
     {
+        _clock = replication.Clock;
+        _gate = gate;
+        _lifecycle = lifecycle;
         _restart = restart;
         (_replication, _self, _peers) = (replication, replication.Settings.Node, replication.Peers);
     }
@@ -51,12 +57,6 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
         """);
 
     public ITimerScheduler Timers { get; set; } = null!;
-
-    /// <summary>Create it at top level under <see cref="Name"/>, where the other nodes look for it.</summary>
-    /// <param name="replication">The replication of this node.</param>
-    /// <param name="restart">Restarts this node. A node must restart to change to another cluster.</param>
-    public static Props Props(ReplicationExtension replication, Action restart) =>
-        LocalProps.Create(() => new ClusterJoin(replication, restart));
 
     /// <summary>True when the application forms its Akka cluster with Cluster.Bootstrap.</summary>
     public static bool HasBootstrap(Config config) => config.HasPath("akka.management.cluster.bootstrap");
@@ -172,7 +172,7 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
                 break;
             case JoinStep.Leave:
                 _log.Warning("most nodes are in another Akka cluster: {0} stops now, and joins them when it is started again", _self);
-                NodeLifecycle.Of(Context.System).OnStop(NodeStage.Application, "down-in-minority", DownSelfAsync);
+                _lifecycle.OnStop(NodeStage.Application, "down-in-minority", DownSelfAsync);
                 _restart();
                 Context.Stop(Self);
                 break;

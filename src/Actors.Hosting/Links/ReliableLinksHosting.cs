@@ -86,7 +86,7 @@ public static class ReliableLinksHosting
             {
                 var links = receivers.Select(receiver => (receiver.Name, receiver.Settings)).Concat(senders.Select(sender => (sender.Name, sender.Settings)));
                 ShortDurations.Warn(system, links.SelectMany(link => ShortDurations.Timers(link.Name, link.Settings)));
-                var delivery = new ReliableDelivery(system, options.Store, NodePlatform.Of(system).Clock);
+                var delivery = new ReliableDelivery(system, options.Store, HostParts.Of(system).Clock);
                 foreach (var receiver in receivers)
                     delivery.Receiver(receiver.Name, receiver.Consumer(system, registry), receiver.Codec, receiver.Settings);
                 foreach (var sender in senders)

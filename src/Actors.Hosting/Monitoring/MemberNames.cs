@@ -6,10 +6,6 @@ namespace Actors.Hosting.Monitoring;
 /// <summary>How people and programs name the members of an Akka cluster.</summary>
 internal static class MemberNames
 {
-    /// <summary>The name of the node, such as <c>n1</c>. A client node has no name, so it is its host and port.</summary>
-    public static string Of(ActorSystem system, Address address) =>
-        IHostedNode.Of(system).NodeAt(address) is { IsNone: false } node ? node.Value : HostAndPort(address);
-
     public static string HostAndPort(Address address) => new NodeAddress(address.Host ?? "", address.Port ?? 0).ToString();
 
     /// <summary>The host and the port, which all runs of a node share.</summary>

@@ -2,10 +2,10 @@ namespace Actors.Hosting.Monitoring;
 
 /// <summary>What a process says about itself. Processes of other versions read it as JSON, so a new field must be optional.</summary>
 /// <param name="IsClient">True for a client node.</param>
-/// <param name="Member">Null without Actors.Persistence, or without Akka.Cluster.</param>
+/// <param name="Member">Null without a journal, or without Akka.Cluster.</param>
 internal sealed record ProcessReport(ProcessUsage Usage, bool IsClient, MemberReport? Member)
 {
-    /// <summary>Null without Actors.Persistence.</summary>
+    /// <summary>Null without a journal.</summary>
     public SqlReport? Sql { get; init; }
 
     /// <summary>False when a list has a null, which JSON allows.</summary>

@@ -1,11 +1,11 @@
 using System.Diagnostics;
-using Actors.Hosting.Journals;
 using Akka.Actor;
 
 namespace Actors.Hosting.Monitoring;
 
 /// <summary>Makes the report of this process, and gets those of others by Akka.Remote. Nothing is measured until somebody asks.</summary>
-internal static class ProcessReports
+/// <param name="complete">Lets the features add to the report.</param>
+internal sealed class ProcessReports(ExtendedActorSystem system, NodePlan plan, Func<ProcessReport, Task<ProcessReport>> complete)
 {
     private const string ActorName = "replication-process";
     private const long Request = 1;
@@ -13,29 +13,23 @@ internal static class ProcessReports
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Begins to answer other processes.</summary>
-    public static void Serve(ActorSystem system) => system.ActorOf(Props.Create<Responder>(), ActorName);
+    public void Serve() => system.ActorOf(LocalProps.Create(() => new Responder(this)), ActorName);
 
-    public static async Task<ProcessReport> OwnAsync(ActorSystem system)
+    public Task<ProcessReport> OwnAsync()
     {
-        var journal = IJournalFeature.Of(system);
-        var member = journal is null ? null : await journal.ReportMemberAsync(system).ConfigureAwait(false);
-        var usage = NodePlatform.Of(system).HasRealTime ? Usage() : new ProcessUsage(0, 0, 0);
-        return new ProcessReport(usage, IsClient: NodePlan.Of(system).Kind is NodeKind.Client, member)
-        {
-            Sql = journal?.ReportSql(system),
-        };
+        var usage = plan.Platform.HasRealTime ? Usage() : new ProcessUsage(0, 0, 0);
+        return complete(new ProcessReport(usage, IsClient: plan.Kind is NodeKind.Client, Member: null));
     }
 
     /// <summary>Null when the process does not answer, or serves no reports.</summary>
-    public static async Task<ProcessReport?> AskAsync(ActorSystem system, Address address) =>
-        (await TryAskAsync(system, address).ConfigureAwait(false)).Report;
+    public async Task<ProcessReport?> AskAsync(Address address) => (await TryAskAsync(address).ConfigureAwait(false)).Report;
 
     /// <summary>A process that serves no reports answers too.</summary>
-    public static async Task<(bool HasAnswered, ProcessReport? Report)> TryAskAsync(ActorSystem system, Address address)
+    public async Task<(bool HasAnswered, ProcessReport? Report)> TryAskAsync(Address address)
     {
-        var provider = ((ExtendedActorSystem)system).Provider;
+        var provider = system.Provider;
         if (address == provider.DefaultAddress)
-            return (HasAnswered: true, await OwnAsync(system).ConfigureAwait(false));
+            return (HasAnswered: true, await OwnAsync().ConfigureAwait(false));
         var responder = provider.ResolveActorRef(new RootActorPath(address) / "user" / ActorName);
         using var limit = new CancellationTokenSource(Timeout);
         try
@@ -65,12 +59,12 @@ internal static class ProcessReports
             Math.Round(Environment.CpuUsage.TotalTime.TotalSeconds, 3), Math.Round(uptime.TotalSeconds, 3), process.WorkingSet64);
     }
 
-    private sealed class Responder : UntypedActor
+    private sealed class Responder(ProcessReports reports) : UntypedActor
     {
         protected override void OnReceive(object message)
         {
             if (message is Request)
-                OwnAsync(Context.System).PipeTo(Sender, success: report => PackedJson.Pack(report) ?? [], failure: _ => (byte[])[]);
+                reports.OwnAsync().PipeTo(Sender, success: report => PackedJson.Pack(report) ?? [], failure: _ => (byte[])[]);
             else
                 Unhandled(message);
         }

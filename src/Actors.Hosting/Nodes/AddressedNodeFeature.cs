@@ -66,15 +66,18 @@ internal sealed class AddressedNodeFeature(NodeSettings settings, bool formsClus
     }
 
     /// <summary>Joins the other nodes, unless the configuration names seed nodes. Then Akka joins those by itself.</summary>
-    private void Join(ActorSystem system)
+    private void Join(HostParts parts)
     {
+        var system = parts.System;
         var services = DependencyResolver.For(system).Resolver;
         var restart = Settings.IsWholeNode
             ? services.GetService<NodeRestart>()
             : RestartByExit(services.GetService<IHostApplicationLifetime>());
-        var host = ReplicationExtension.Of(system);
+        var host = parts.Disk;
         host.Refusal.ContinueWith(why => restart.Refuse(why.Result), TaskScheduler.Default);
-        if (formsCluster && Cluster.Get(system).Settings.SeedNodes.IsEmpty)
-            system.ActorOf(ClusterJoin.Props(host, restart.Request), ClusterJoin.Name);
+        if (!formsCluster || !Cluster.Get(system).Settings.SeedNodes.IsEmpty)
+            return;
+        var join = LocalProps.Create(() => new ClusterJoin(host, parts.Plan.ContractGate, parts.Lifecycle, restart.Request));
+        system.ActorOf(join, ClusterJoin.Name);
     }
 }

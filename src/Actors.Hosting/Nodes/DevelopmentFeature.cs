@@ -66,10 +66,10 @@ internal sealed class DevelopmentFeature(NodeSettings settings, string advice) :
     {
     }
 
-    protected override void Prepare(ExtendedActorSystem system)
+    protected override void Prepare(HostParts parts)
     {
-        StayAlone(Cluster.Get(system), advice, isTest: NodePlan.Of(system).Kind is NodeKind.Test);
-        base.Prepare(system);
+        StayAlone(Cluster.Get(parts.System), advice, isTest: parts.Plan.Kind is NodeKind.Test);
+        base.Prepare(parts);
     }
 
     private static void StayAlone(Cluster cluster, string advice, bool isTest)

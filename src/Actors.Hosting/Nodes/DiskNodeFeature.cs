@@ -28,9 +28,9 @@ internal class DiskNodeFeature(NodeSettings settings) : NodeFeature
 
     public override IEnumerable<FeatureCheck> HealthChecks =>
     [
-        new("replication", (system, _) => ReplicationHealth.Ready(system), Probe: "ready"),
-        new("replication-live", (system, _) => ReplicationHealth.Live(system), Probe: "live"),
-        new("placement", ReplicationHealth.Placement),
+        new("replication", (parts, _) => parts.Health.ReadyAsync(), Probe: "ready"),
+        new("replication-live", (parts, _) => parts.Health.LiveAsync(), Probe: "live"),
+        new("placement", parts => parts.Health.Placement()),
         .. ClusterIdCheck.For(settings),
         FeatureCheck.OfAkka,
     ];
@@ -66,9 +66,10 @@ internal class DiskNodeFeature(NodeSettings settings) : NodeFeature
             akka.AddHocon("akka.remote.dot-netty.tcp.dns-use-ipv6 = on", HoconAddMode.Append);
     }
 
-    protected virtual void Prepare(ExtendedActorSystem system)
+    protected virtual void Prepare(HostParts parts)
     {
-        Resources.Claim(system);
+        var system = parts.System;
+        Resources.Claim(system, parts.Plan.Platform);
         var store = Resources.Claimed.Store;
         if (settings.Nodes.Count > RootRules.MaxNodes && new RootStore(store).Get(RootStore.Identity, ClusterIdentity.Read) is not null)
             throw new ConfigurationException($"actors.nodes: a cluster that has its root cannot grow beyond {RootRules.MaxNodes} nodes");
@@ -80,7 +81,7 @@ internal class DiskNodeFeature(NodeSettings settings) : NodeFeature
         if (settings.Warning is { } warning)
             system.Log.Warning("{0}", warning);
         ShortDurations.Warn(system, ShortDurations.Timers(settings));
-        if (settings is { Http: { } http, ServesHttp: false } && !NodePlan.Of(system).Has<IServesHttp>())
+        if (settings is { Http: { } http, ServesHttp: false } && !parts.Plan.Has<IServesHttp>())
             system.Log.Warning("actors.http = {0} opens no port while Dashboard is off: turn it on, or remove the setting", http);
     }
 
@@ -92,9 +93,10 @@ internal class DiskNodeFeature(NodeSettings settings) : NodeFeature
             system.Log.Warning("a replica has not stored its state in time: the next start may apply its last entries again");
     }
 
-    private void Start(ExtendedActorSystem system)
+    private void Start(HostParts parts)
     {
-        var node = ReplicationExtension.Of(system).Node;
+        var system = parts.System;
+        var node = parts.Disk.Node;
         if (node.Root is not null)
             node.NewMeter().Start();
         foreach (var keyspace in settings.Keyspaces)
@@ -102,7 +104,7 @@ internal class DiskNodeFeature(NodeSettings settings) : NodeFeature
         ActorRegistry.For(system).Register<IReplication>(node.Replicas);
 
         // If the system was aborted, no actor answers.
-        var lifecycle = NodeLifecycle.Of(system);
+        var lifecycle = parts.Lifecycle;
         lifecycle.OnStop(NodeStage.Active, "replication-hand-over", () =>
             Task.WhenAny(node.Replicas.Ask<ReadyToStop>(PrepareToStop.Instance, HandOverLimit), system.WhenTerminated));
         lifecycle.OnStop(NodeStage.Replication, "replication-jobs", node.Jobs.StopAsync);
@@ -114,11 +116,11 @@ internal class DiskNodeFeature(NodeSettings settings) : NodeFeature
     }
 
     // All features have added their groups and projections. From now on, the node reports what it lacks.
-    private void EndStart(ExtendedActorSystem system)
+    private void EndStart(HostParts parts)
     {
-        var host = ReplicationExtension.Of(system);
-        if (NodePlan.Of(system).Kind is NodeKind.Node)
-            DowningAdvice.Log(system, settings with { Groups = [.. settings.Groups, .. host.FeatureGroups] });
+        var host = parts.Disk;
+        if (parts.Plan.Kind is NodeKind.Node)
+            DowningAdvice.Log(parts.System, settings with { Groups = [.. settings.Groups, .. host.FeatureGroups] });
         host.Node.Root?.Absences.Start(host.Node.Jobs);
         host.Projections?.Start(host.Node.Jobs);
     }

@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Actors.Broadcast;
 using Actors.Clustering;
+using Actors.Hosting.Clients;
+using Actors.Hosting.Connections;
 using Actors.Hosting.Projections;
 using Actors.Membership;
 using Actors.Replication;
@@ -15,20 +17,24 @@ using Akka.Event;
 namespace Actors.Hosting;
 
 /// <summary>Gives a <see cref="DiskNode"/> the sockets, store and clock of its plan.</summary>
-internal sealed class ReplicationExtension : IExtension, IHostedNode
+internal sealed class HostedDiskNode : IHostedNode
 {
     private readonly TaskCompletionSource<string> _refusal = new();
     private readonly ConcurrentQueue<GroupSettings> _featureGroups = [];
-    private readonly Func<GroupSettings, GroupSettings> _markReadModel;
+    private readonly NodePlan _plan;
 
-    private ReplicationExtension(ExtendedActorSystem system)
+    public HostedDiskNode(ExtendedActorSystem system, NodePlan plan, SystemEnd end, DirectConnections connections, ClientConnections clients)
     {
-        var feature = NodePlan.Of(system).Find<DiskNodeFeature>()!;
+        _plan = plan;
+        var feature = plan.Find<DiskNodeFeature>()!;
         var (store, incarnation) = feature.Resources.Claimed;
         Settings = feature.Settings;
         Files = store as RocksDbStore;
         IsNew = !store.Scan(Table.Meta, [], null).Any();
-        Peers = new RemotePeers(system, Settings.Nodes, Settings.DelayTo) { Faults = Settings.Faults };
+        Peers = new RemotePeers(system, Clock, connections, clients, Settings.Nodes, Settings.DelayTo)
+        {
+            Faults = Settings.Faults,
+        };
         Peers.Move(Settings.Node, system.Provider.DefaultAddress);
         if (Settings.NodesFromCluster.Count > 0)
             system.ActorOf(ClusterAddresses.Props(Settings, Peers), "replication-addresses");
@@ -37,9 +43,8 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
 
         Calls = new RunningCalls(Path.GetFullPath(Path.Combine(Settings.DataDirectory, RunningCalls.FileName)));
         system.RegisterOnTermination(Calls.Dispose);
-        _markReadModel = group => IDeclaresProjection.MarkReadModel(system, group);
-        var parts = PartsOf(system, store, incarnation, NodePlatform.Of(system).Clock);
-        Node = new DiskNode(parts, [.. Settings.Groups.Select(_markReadModel)]);
+        var parts = PartsOf(system, store, incarnation, end);
+        Node = new DiskNode(parts, [.. Settings.Groups.Select(Adapt)]);
         Projections = Node.Root is { } root ? new ProjectionRoster(root.Local, root.Table, root.RetiredDeletions, Node.Replication) : null;
         Probes = Node.NewProbes();
     }
@@ -51,6 +56,8 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
     public RocksDbStore? Files { get; }
 
     public RunningCalls Calls { get; }
+
+    public IClock Clock => _plan.Platform.Clock;
 
     /// <summary>The groups of <see cref="AddGroup"/>.</summary>
     public IEnumerable<GroupSettings> FeatureGroups => _featureGroups;
@@ -96,18 +103,6 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         }
     }
 
-    /// <summary>Starts the node at its first use.</summary>
-    /// <exception cref="ConfigurationException">The system has no node with a disk, or listens on another address.</exception>
-    public static ReplicationExtension Of(ActorSystem system)
-    {
-        var kind = NodePlan.Of(system).Kind ?? throw new ConfigurationException(
-            $"actor system '{system.Name}' has no replication: call AddActors, or AddReplication beside AddAkka");
-        if (kind is NodeKind.Client)
-            throw new ConfigurationException("a client node has no broadcast, operations or HTTP API: use them on a node with a disk");
-        NodeLifecycle.Of(system).StartNode();
-        return system.WithExtension<ReplicationExtension, Id>();
-    }
-
     public NodeId NodeAt(Address address) => Peers.NodeAt(address);
 
     /// <summary>Starts a group that a feature needs, on all nodes unless <paramref name="with"/> names others.</summary>
@@ -116,12 +111,14 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
     {
         if (Settings.Groups.Any(group => group.Id == id))
             throw new ConfigurationException($"actors.groups.{id}: the name is taken by a group of the application itself: choose another name for yours");
-        var added = _markReadModel(Settings.LaterGroup(id, make, with));
+        var added = Adapt(Settings.LaterGroup(id, make, with));
         _featureGroups.Enqueue(added);
         return Node.AddDeclaredGroup(added);
     }
 
-    private NodeParts PartsOf(ExtendedActorSystem system, IStore store, Incarnation incarnation, IClock clock) => new()
+    private GroupSettings Adapt(GroupSettings group) => _plan.Features.Aggregate(group, (adapted, feature) => feature.Adapt(adapted));
+
+    private NodeParts PartsOf(ExtendedActorSystem system, IStore store, Incarnation incarnation, SystemEnd end) => new()
     {
         Node = Settings.Node,
         Nodes = [.. Settings.Nodes.Keys],
@@ -138,20 +135,20 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
             },
         },
         Disk = new NodeDisk(
-            Settings.Cluster, Settings.Faults?.Around(store) ?? store, incarnation, NodeStart.Next(store, clock))
+            Settings.Cluster, Settings.Faults?.Around(store) ?? store, incarnation, NodeStart.Next(store, Clock))
         {
             Memory = Settings.Memory,
             Damage = Files?.Damage,
             Volume = Files?.Volume,
         },
-        Clock = clock,
-        Time = SystemEnd.Of(system).Time,
-        Ended = SystemEnd.Of(system).Ended,
+        Clock = Clock,
+        Time = end.Time,
+        Ended = end.Ended,
         Random = Random.Shared,
         ActorOf = system.ActorOf,
         Log = Logging.GetLogger(system, typeof(ClusterNode)),
-        Client = Settings.Client with { Gate = NodePlan.Of(system).ContractGate },
-        WhyMisread = kept => NodePlan.Of(system).Find<IComparesContracts>()?.WhyMisread(kept),
+        Client = Settings.Client with { Gate = _plan.ContractGate },
+        WhyMisread = kept => _plan.Contracts?.WhyMisread(kept),
         Backups = Settings.Backups,
         ReplaceAfter = Settings.ReplaceAfter,
         Environment = replicas =>
@@ -176,10 +173,5 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         if (settings.Tls is { } tls)
             labels["certificate-until"] = tls.Until.UtcDateTime.ToString("O", CultureInfo.InvariantCulture);
         return labels;
-    }
-
-    private sealed class Id : ExtensionIdProvider<ReplicationExtension>
-    {
-        public override ReplicationExtension CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }

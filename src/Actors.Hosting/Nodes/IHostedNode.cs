@@ -1,5 +1,6 @@
 using Actors.Clustering;
 using Actors.Hosting.Clients;
+using Actors.Hosting.Monitoring;
 using Actors.Hosting.Projections;
 using Actors.Membership;
 using Actors.Replication;
@@ -21,11 +22,11 @@ internal interface IHostedNode
     /// <summary>True when a node with a disk starts for the first time.</summary>
     bool IsNew => false;
 
-    static IHostedNode Of(ActorSystem system) =>
-        NodePlan.Of(system).Kind is NodeKind.Client ? ClientExtension.Of(system) : ReplicationExtension.Of(system);
-
     /// <summary>The node with a disk that has an address, or none.</summary>
     NodeId NodeAt(Address address);
+
+    /// <summary>The name of a member's node, such as <c>n1</c>. A client node has no name, so it is its host and port.</summary>
+    string NameOf(Address address) => NodeAt(address) is { IsNone: false } node ? node.Value : MemberNames.HostAndPort(address);
 
     /// <summary>Starts a group that the feature needs. A client node asks the cluster to create it.</summary>
     /// <param name="machine">The name under which <c>actors node</c> knows the state machine.</param>

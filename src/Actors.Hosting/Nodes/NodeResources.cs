@@ -45,10 +45,10 @@ internal sealed class NodeResources(NodeSettings settings)
     }
 
     /// <summary>Hands the port and the store to <paramref name="system"/>, which closes them at its end.</summary>
-    public void Claim(ExtendedActorSystem system)
+    public void Claim(ExtendedActorSystem system, NodePlatform platform)
     {
         _port?.Dispose();
-        Claimed = _unclaimed ?? NodePlatform.Of(system).OpenStore(settings);
+        Claimed = _unclaimed ?? platform.OpenStore(settings);
         StoreCloser.Start(system, Claimed.Store);
         _unclaimed = null;
     }

@@ -9,6 +9,11 @@ namespace Actors.Hosting.Projections;
 /// <summary>Records in the root which projections this node's program has. Missing beats could also come from a stopped node.</summary>
 internal sealed class ProjectionRoster(LocalRoot local, RootTable table, RetiredDeletions deletions, ReplicationHandle groups)
 {
+    /// <summary>The stored name of the state machine that gives the slices of all projections to nodes.</summary>
+    public const string ControlMachine = "Actors.Hosting.Projections.ProjectionControl";
+
+    public static readonly GroupId ControlGroup = new("projections");
+
     private const string Prefix = "projections/";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
@@ -16,7 +21,7 @@ internal sealed class ProjectionRoster(LocalRoot local, RootTable table, Retired
     private readonly ConcurrentQueue<string> _names = [];
 
     /// <summary>True when the last projection has left the program, and the group of all projections with it.</summary>
-    public bool IsControlRetired => RetiredGroup.In(local.Copy).Exists(each => each.Has(ProjectionControl.Group));
+    public bool IsControlRetired => RetiredGroup.In(local.Copy).Exists(each => each.Has(ControlGroup));
 
     public static RootRow RowOf(NodeCard run, IReadOnlyCollection<string> projections) => new(Prefix + run.Name, RootFields.Encode(w =>
     {
@@ -69,7 +74,7 @@ internal sealed class ProjectionRoster(LocalRoot local, RootTable table, Retired
         return true;
     }
 
-    private static PlaceRecord? ControlIn(RootCopy copy) => copy.Group(copy.PresentOf(ProjectionControl.Group));
+    private static PlaceRecord? ControlIn(RootCopy copy) => copy.Group(copy.PresentOf(ControlGroup));
 
     /// <summary>Null when the node has said nothing since its last start.</summary>
     private static string[]? NamesOf(RootCopy copy, NodeId node) => copy.Rows.TryGetValue(Prefix + node, out var row)

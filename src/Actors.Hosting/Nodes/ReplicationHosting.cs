@@ -15,17 +15,17 @@ public static class ReplicationHosting
     /// other request is <see cref="Outcome.Unavailable"/>.
     /// </remarks>
     /// <exception cref="ConfigurationException">The actor system has no node.</exception>
-    public static IReplication GetReplication(this ActorSystem system) => IHostedNode.Of(system).Node.Replication;
+    public static IReplication GetReplication(this ActorSystem system) => HostParts.Of(system).Host.Node.Replication;
 
     /// <summary>The broadcast groups.</summary>
     /// <exception cref="ConfigurationException">The actor system has no node.</exception>
-    public static IBroadcast GetBroadcast(this ActorSystem system) => ReplicationExtension.Of(system).Broadcast;
+    public static IBroadcast GetBroadcast(this ActorSystem system) => HostParts.Of(system).Disk.Broadcast;
 
     /// <summary>The operations on the cluster.</summary>
     /// <exception cref="ConfigurationException">The actor system has no node.</exception>
-    public static IClusterAdmin GetClusterAdmin(this ActorSystem system) => ReplicationExtension.Of(system).Node.Admin;
+    public static IClusterAdmin GetClusterAdmin(this ActorSystem system) => HostParts.Of(system).Disk.Node.Admin;
 
     /// <summary>Creates and deletes the groups and keyspaces.</summary>
     /// <exception cref="ConfigurationException">The actor system has no node.</exception>
-    public static IGroupCatalog GetGroupCatalog(this ActorSystem system) => CatalogFeature.CatalogOf(system);
+    public static IGroupCatalog GetGroupCatalog(this ActorSystem system) => HostParts.Of(system).Catalog;
 }

@@ -5,11 +5,11 @@ namespace Actors.Hosting;
 
 /// <summary>Ends the calls and the time-outs of an actor system when its actors have stopped.</summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The source has no timer.")]
-internal sealed class SystemEnd : IExtension
+internal sealed class SystemEnd
 {
     private readonly CancellationTokenSource _ended = new();
 
-    private SystemEnd(ExtendedActorSystem system)
+    public SystemEnd(ExtendedActorSystem system)
     {
         Time = new ExpiringTime(_ended.Token);
         _ = CancelAsync(system);
@@ -20,8 +20,6 @@ internal sealed class SystemEnd : IExtension
 
     /// <summary>For time-outs. All of them are over at the end, so a loop that repeats a request gives up in its next round.</summary>
     public TimeProvider Time { get; }
-
-    public static SystemEnd Of(ActorSystem system) => system.WithExtension<SystemEnd, Id>();
 
     // The system itself ends later: it waits for Akka.Remote, and for callbacks that may wait for a call.
     private async Task CancelAsync(ExtendedActorSystem system)
@@ -39,10 +37,5 @@ internal sealed class SystemEnd : IExtension
         public override long GetTimestamp() => ended.IsCancellationRequested
             ? base.GetTimestamp() + Interlocked.Add(ref _skipped, TimeSpan.SecondsPerDay * TimestampFrequency)
             : base.GetTimestamp();
-    }
-
-    private sealed class Id : ExtensionIdProvider<SystemEnd>
-    {
-        public override SystemEnd CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }

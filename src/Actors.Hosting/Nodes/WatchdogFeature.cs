@@ -20,13 +20,13 @@ internal sealed class WatchdogFeature : NodeFeature
     // It fails no probe, because a full node still reads and deletes.
     public override IEnumerable<FeatureCheck> HealthChecks => [new("disk", CheckDisk)];
 
-    private static HealthCheckResult CheckDisk(ActorSystem system) => ReplicationExtension.Of(system).Files?.Volume.Level >= SpaceLevel.Full
+    private static HealthCheckResult CheckDisk(HostParts parts) => parts.Disk.Files?.Volume.Level >= SpaceLevel.Full
         ? HealthCheckResult.Degraded("the disk is full, except for actors.disk-reserve: delete data, or enlarge the volume")
         : HealthCheckResult.Healthy();
 
-    private static void Start(ActorSystem system)
+    private static void Start(HostParts parts)
     {
-        var host = ReplicationExtension.Of(system);
+        var host = parts.Disk;
         if (host.Files is { } files)
         {
             Repeat("describe the store", LogSizeInterval, () => Describe(files, host.Labels));
@@ -37,7 +37,7 @@ internal sealed class WatchdogFeature : NodeFeature
         }
 
         Repeat("look for calls that hang", WatchdogTick.Interval, () => EndProcessIfHung(host));
-        if (!NodePlatform.Of(system).HasRealTime)
+        if (!parts.Plan.Platform.HasRealTime)
             return;
         Precompiler.PrepareFailover();
         ProcessorWaits.Watch();
@@ -50,7 +50,7 @@ internal sealed class WatchdogFeature : NodeFeature
     }
 
     // .NET cannot stop a thread, and an orderly stop would wait for it.
-    private static void EndProcessIfHung(ReplicationExtension host)
+    private static void EndProcessIfHung(HostedDiskNode host)
     {
         host.Node.Replicas.Tell(WatchdogTick.Instance, ActorRefs.NoSender);
         var timeout = host.Settings.CallTimeout;

@@ -1,3 +1,5 @@
+using Actors.Clustering;
+using Actors.Replication;
 using Actors.Typed;
 using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,14 +14,22 @@ internal static class NodeServices
     {
         services.TryAddSingleton<SetupCloser>();
         services.AddHostedService(provider => provider.GetRequiredService<SetupCloser>());
-        services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetReplication());
-        services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetBroadcast());
-        services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetClusterAdmin());
-        services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetGroupCatalog());
+        services.AddPart<IReplication>(parts => parts.Host.Node.Replication);
+        services.AddPart(parts => parts.Disk.Broadcast);
+        services.AddPart<IClusterAdmin>(parts => parts.Disk.Node.Admin);
+        services.AddPart<IGroupCatalog>(parts => parts.Catalog);
+        services.AddPart(parts => parts.TypedGroups);
         services.TryAddSingleton(typeof(TypedGroup<,>), typeof(HostedGroup<,>));
         services.TryAddKeyedSingleton(typeof(TypedGroup<,>), KeyedService.AnyKey, typeof(NamedGroup<,>));
         services.AddHostedService(provider => new TypedGroupRequests(services, provider));
         services.TryAddSingleton(typeof(TypedKeyspace<,>), typeof(HostedKeyspace<,>));
+        return services;
+    }
+
+    /// <summary>Lets the host's services ask for a part of the node.</summary>
+    public static IServiceCollection AddPart<T>(this IServiceCollection services, Func<HostParts, T> part) where T : class
+    {
+        services.TryAddSingleton(provider => part(HostParts.Of(provider.GetRequiredService<ActorSystem>())));
         return services;
     }
 }

@@ -15,10 +15,10 @@ internal sealed class TypedGroupRequests(IServiceCollection registered, IService
     public Task StartedAsync(CancellationToken cancellationToken)
     {
         var system = services.GetService<ActorSystem>();
-        if (system is null || FeatureGroup.AllOf(system).Count == 0)
+        if (system is null || HostParts.Of(system).FeatureGroups.Count == 0)
             return Task.CompletedTask;
         foreach (var parameter in new ServiceRequests(registered, services).Parameters.Where(IsOurs))
-            Check(system, parameter);
+            Check(services.GetRequiredService<TypedGroups>(), parameter);
         return Task.CompletedTask;
     }
 
@@ -32,14 +32,14 @@ internal sealed class TypedGroupRequests(IServiceCollection registered, IService
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private static void Check(ActorSystem system, ParameterInfo parameter)
+    private static void Check(TypedGroups groups, ParameterInfo parameter)
     {
         var keyed = parameter.GetCustomAttribute<FromKeyedServicesAttribute>();
         if (keyed is { Key: null })     // it inherits the key of its service
             return;
         try
         {
-            _ = KeyedGroup.FeatureFor(system, parameter.ParameterType, keyed?.Key?.ToString());
+            _ = groups.FeatureFor(parameter.ParameterType, keyed?.Key?.ToString());
         }
         catch (ConfigurationException e)
         {

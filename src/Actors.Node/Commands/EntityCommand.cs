@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json;
 using Actors.Hosting.Http;
-using Actors.Hosting.Journals;
+using Actors.Persistence;
 
 namespace Actors.Node.Commands;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Actors.Hosting.Http;
-using Actors.Hosting.Journals;
+using Actors.Persistence;
 
 namespace Actors.Node.Commands;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using Actors.Hosting.Journals;
+using Actors.Persistence;
 
 namespace Actors.Node.Commands;
 

@@ -42,7 +42,7 @@ internal sealed class MemoryTransport : Transport
 
     public MemoryTransport(ActorSystem system, Config config)
     {
-        _platform = (MemoryPlatform)NodePlatform.Of(system);
+        _platform = (MemoryPlatform)HostParts.Of(system).Plan.Platform;
         System = system;
         Config = config;
         SchemeIdentifier = "tcp";

@@ -40,7 +40,7 @@ public sealed class AkkaInternalsTests
         var system = (ExtendedActorSystem)fixture.System;
         var region = ActorRegistry.For(system).Get<ShardRegion>();
         await region.Ask<IActorRef>("self", Patience);
-        var accelerator = new GossipAccelerator(system, IHostedNode.Of(system).Node.Jobs);
+        var accelerator = new GossipAccelerator(system, HostParts.Of(system).Host.Node.Jobs);
         Assert.Equal([region], accelerator.Regions());
 
         var left = AkkaCluster.Get(system).LeaveAsync();
@@ -78,7 +78,7 @@ public sealed class AkkaInternalsTests
         using ActorSystem first = Start($"{NoGossip}\n{Loopback()}"), second = Start($"{NoGossip}\n{Loopback()}");
         using var third = (ExtendedActorSystem)Start(Loopback());
         var (contact, other) = await JoinAsync(first, second);
-        var members = new AkkaMembers(third, journal: default, NoProbes);
+        var members = new AkkaMembers(third, node: null!, journal: default, NoProbes);
         members.Subscribe();
 
         AkkaCluster.Get(third).Join(contact.SelfAddress);
@@ -102,7 +102,7 @@ public sealed class AkkaInternalsTests
     public async Task A_member_sees_that_too_few_have_joined(string setting, bool waits)
     {
         using var system = (ExtendedActorSystem)Start($"{NoTransport.Hocon}\nakka.cluster.{setting}");
-        var members = new AkkaMembers(system, journal: default, NoProbes);
+        var members = new AkkaMembers(system, node: null!, journal: default, NoProbes);
         var joined = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         members.Published += _ =>
         {

@@ -60,7 +60,7 @@ public sealed class RenamedAkkaTests(ITestOutputHelper output) : IDisposable
         await using var cluster = new MixedCluster();
         var node = await cluster.StartNodeAsync(DiaryApp.Declare);
 
-        var others = Uses.Except(NodePlan.Of(node.System).AkkaUses);
+        var others = Uses.Except(HostParts.Of(node.System).Plan.AkkaUses);
 
         AkkaUse[] atTheirOwnStart =
             [RegionPlugins.ForStandby, HandshakeErrors.Use, HandshakeShutdowns.Use, CertificateSources.Use, SimulatedRuns.Use];

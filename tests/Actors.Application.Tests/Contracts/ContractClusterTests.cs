@@ -154,7 +154,7 @@ public sealed class ContractClusterTests : IAsyncLifetime
 
         await UseAsync(node, First, times: 2);
         Assert.Single(node.Cluster.State.Members);
-        Assert.Single(IHostedNode.Of(node.System).Node.Metadata.Nodes);     // a second one would get a vote in the metadata group
+        Assert.Single(HostParts.Of(node.System).Host.Node.Metadata.Nodes);     // a second one would get a vote in the metadata group
 
         async Task RefuseAsync(Task<DiaryApp> start, Assembly release, string line)
         {
@@ -191,7 +191,7 @@ public sealed class ContractClusterTests : IAsyncLifetime
         await Task.WhenAll(both.Select(Cluster.StopAsync).ToList());
 
         var known = await StartAsync(First, node: 0);
-        await NodePlan.Of(known.System).ContractGate!.Opened.WaitAsync(DiaryApp.Patience);
+        await HostParts.Of(known.System).Plan.ContractGate!.Opened.WaitAsync(DiaryApp.Patience);
         await Cluster.StopAsync(known);
         var extended = Release("int Cents", "int Cents, int Tip = 0");
         var waiting = await StartAsync(extended, node: 0);
@@ -244,7 +244,7 @@ public sealed class ContractClusterTests : IAsyncLifetime
         var first = await Cluster.StartNodeAsync(Declare(First));
         await UseAsync(first, First, times: 1);
         await UseAsync(first, First, times: 2);
-        await IHostedNode.Of(first.System).Node.Root!.Table.ChangeAsync(copy => ContractRows.In(copy).Select(ContractRows.TombstoneOf));
+        await HostParts.Of(first.System).Host.Node.Root!.Table.ChangeAsync(copy => ContractRows.In(copy).Select(ContractRows.TombstoneOf));
         await Cluster.StopAsync(first);
 
         var second = await Cluster.StartNodeAsync(Declare(Renamed));
@@ -274,7 +274,7 @@ public sealed class ContractClusterTests : IAsyncLifetime
         var late = await Cluster.StartLateNodeAsync(Restoring(Renamed));
         await RequireRefusedAsync(late, RenamedEvent);
         await Cluster.StopAsync(late);
-        Assert.Single(IHostedNode.Of(restored.System).Node.Metadata.Nodes);
+        Assert.Single(HostParts.Of(restored.System).Host.Node.Metadata.Nodes);
         await Cluster.StopAsync(restored);
 
         var other = await Cluster.StartDevelopmentNodeAsync(Declare(Renamed));
@@ -341,7 +341,7 @@ public sealed class ContractClusterTests : IAsyncLifetime
         Assert.Equal(times * 5, await CallAsync<int>(app, release, "SellAsync"));
     }
 
-    private static List<KeptContract> KeptAt(DiaryApp app) => ContractRows.In(IHostedNode.Of(app.System).Node.Metadata);
+    private static List<KeptContract> KeptAt(DiaryApp app) => ContractRows.In(HostParts.Of(app.System).Host.Node.Metadata);
 
     private static async Task RequireRefusedAsync(DiaryApp app, string line)
     {

@@ -1,3 +1,4 @@
+using Actors.Hosting;
 using Actors.Persistence.Failover;
 using Actors.Timing;
 using Akka.Actor;
@@ -119,7 +120,7 @@ public sealed class GateTests
     public async Task The_health_check_names_a_region_whose_tree_the_gate_does_not_recognise()
     {
         await using var fixture = await MemoryApp.StartAsync(declare: MemoryApp.WithFailover);
-        var failover = FastFailover.Of(fixture.System);
+        var failover = HostParts.Of(fixture.System).Failover;
         await Eventually.TrueAsync("the check is healthy", () => failover.Health.Status is HealthStatus.Healthy);
 
         var actor = ((ExtendedActorSystem)fixture.System).SystemActorOf(Props.Create<Parent>(), "sharding");

@@ -95,7 +95,7 @@ public abstract class JournalNode : IAsyncLifetime
 
     /// <summary>The group of the last projection with this class.</summary>
     protected IReplicatedGroup GroupOf<TMachine>() =>
-        FeatureGroup.AllOf(Sys).Last(group => group.Machine == typeof(TMachine)).Connect(Sys);
+        HostParts.Of(Sys).FeatureGroups.Last(group => group.Machine == typeof(TMachine)).Connect();
 
     /// <summary>Writes events such as "cart 7", also after a gap.</summary>
     protected Task WriteAsync(JournalPlugins plugins, string id, int first, int count, string? text = null) => Client(plugins)
@@ -108,7 +108,7 @@ public abstract class JournalNode : IAsyncLifetime
         => string.Join(", ", await AllAsync(query.Select(item => item.Event)));
 
     private protected ValueTask<JournalClient> JournalAsync(string id)
-        => PersistenceGroups.Of(Sys).DataOf(JournalPlugins.Replicated.Journal).WriterAsync(id);
+        => HostParts.Of(Sys).Journals.DataOf(JournalPlugins.Replicated.Journal).WriterAsync(id);
 
     private protected PluginClient Client(JournalPlugins plugins) => new(Sys, plugins, CancellationToken.None);
 

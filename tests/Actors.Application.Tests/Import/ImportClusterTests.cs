@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Import;
 using Akka.Actor;
@@ -158,7 +159,7 @@ public sealed class ImportClusterTests : IAsyncLifetime
 
     private ActorSystem SystemOf(int node) => _hosts[node]!.Services.GetRequiredService<ActorSystem>();
 
-    private ImportReport ReportOf(int node) => SqlImports.Of(SystemOf(node)).Report().Imports.Single();
+    private ImportReport ReportOf(int node) => HostParts.Of(SystemOf(node)).Imports.Report().Imports.Single();
 
     private PluginClient SqlOf(int node) => new(SystemOf(node), SqlPlugins.Stock, CancellationToken.None);
 

@@ -1,3 +1,4 @@
+using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Import;
 using Actors.Replication.Operations;
@@ -151,7 +152,7 @@ public sealed class ImportOperatorTests(ITestOutputHelper output) : SqlNode
         await DeployAsync(import: null);
         if (_stage is Stage.Importing)
         {
-            await Eventually.TrueAsync("the import shows", () => SqlImports.Of(Sys).Report().Imports.Count > 0);
+            await Eventually.TrueAsync("the import shows", () => HostParts.Of(Sys).Imports.Report().Imports.Count > 0);
             Assert.Contains(DiscardAdvice, Report.Trouble);
         }
 

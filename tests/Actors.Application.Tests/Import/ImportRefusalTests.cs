@@ -1,3 +1,4 @@
+using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Import;
 using Akka.Configuration;
@@ -61,7 +62,7 @@ public sealed class ImportRefusalTests : SqlNode
         await ShowAsync("akka.persistence.journal.sql.connection-string names a read-only standby");
         await StartAsync(Switch, "akka.persistence.journal.sql.connection-string = \"\"");
         await ShowAsync("the data source of the import names a read-only standby");
-        Assert.Equal(HealthStatus.Degraded, SqlImports.Of(Sys).CheckHealth().Status);
+        Assert.Equal(HealthStatus.Degraded, HostParts.Of(Sys).Imports.CheckHealth().Status);
 
         await Database.ExecuteAsync("SELECT pg_promote()");
         await ReachAsync(ImportStates.Switched);

@@ -131,12 +131,12 @@ public sealed class ImportSwitchTests : SqlNode
         var other = ActorSystem.Create("test", $"{Member}\nakka.cluster.roles = [web]");
         try
         {
-            Assert.Equal("this node has not joined the Akka cluster yet", await SwitchGuard.FindObstacleAsync(other, Switch));
+            Assert.Equal("this node has not joined the Akka cluster yet", await GuardOf(other).FindObstacleAsync(Switch));
             await Cluster.Get(other).JoinAsync(Cluster.Get(Sys).SelfAddress);
             await Eventually.TrueAsync("the member is known", () => Cluster.Get(Sys).State.Members.Count == 2);
-            Assert.Contains("it is unknown whether SQL is in use on 127.0.0.1:", await SwitchGuard.FindObstacleAsync(Sys, Switch));
-            Assert.Null(await SwitchGuard.FindObstacleAsync(Sys, new SqlImportOptions { RolesWithoutSql = ["web"] }));
-            Assert.Equal([Sql.Journal, Sql.SnapshotStore], (await ProcessReports.OwnAsync(Sys)).Sql!.Plugins);
+            Assert.Contains("it is unknown whether SQL is in use on 127.0.0.1:", await GuardOf(Sys).FindObstacleAsync(Switch));
+            Assert.Null(await GuardOf(Sys).FindObstacleAsync(new SqlImportOptions { RolesWithoutSql = ["web"] }));
+            Assert.Equal([Sql.Journal, Sql.SnapshotStore], (await HostParts.Of(Sys).Reports.OwnAsync()).Sql!.Plugins);
         }
         finally
         {
@@ -225,7 +225,7 @@ public sealed class ImportSwitchTests : SqlNode
         await StartAsync(Follow);
         await Eventually.TrueAsync("the events are copied", () => Report.Events == 3);
         await StartAsync(import: null, $"akka.persistence.journal.plugin = {JournalPlugins.Replicated.Journal}");
-        await Eventually.TrueAsync("the import shows", () => SqlImports.Of(Sys).Report().Imports is [{ State: ImportStates.Unfinished }]);
+        await Eventually.TrueAsync("the import shows", () => HostParts.Of(Sys).Imports.Report().Imports is [{ State: ImportStates.Unfinished }]);
         var health = await ReadinessAsync();
         Assert.Equal(HealthStatus.Unhealthy, health.Status);
         Assert.Contains("run 'actors journal discard-import'", health.Description);
@@ -237,12 +237,12 @@ public sealed class ImportSwitchTests : SqlNode
     }
 
     private Task<PersistenceHealthCheckResult> HealthAsync() =>
-        PersistenceGroups.Of(Sys).DataOf(JournalPlugins.Replicated.Journal).CheckHealthAsync(default);
+        HostParts.Of(Sys).Journals.DataOf(JournalPlugins.Replicated.Journal).CheckHealthAsync(default);
 
     private async Task<bool> HasWritesAsync()
     {
         var journal = await TargetAsync();
-        var sql = ImportFeature.PlansOf(Sys)[0].Open(Sys.Settings.Config, TimeProvider.System);
+        var sql = HostParts.Of(Sys).Plan.Find<ImportFeature>()!.Plan.Open(Sys.Settings.Config, TimeProvider.System);
         return await new SqlWatch(sql, TimeProvider.System).HasWritesAsync(journal, await journal.StateAsync(), CancellationToken.None);
     }
 
@@ -255,5 +255,11 @@ public sealed class ImportSwitchTests : SqlNode
             seen.Enqueue($"{((Sequence)envelope.Offset).Value}: {envelope.Event}");
             return Task.CompletedTask;
         }
+    }
+
+    private static SwitchGuard GuardOf(ActorSystem system)
+    {
+        var parts = HostParts.Of(system);
+        return new SwitchGuard(parts.System, parts.Host, parts.Reports, parts.Journals);
     }
 }

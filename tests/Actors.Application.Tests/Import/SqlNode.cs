@@ -1,6 +1,5 @@
 using System.Data.Common;
 using Actors.Hosting;
-using Actors.Hosting.Journals;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Import;
 using Akka.Cluster;
@@ -25,7 +24,7 @@ public abstract class SqlNode : JournalNode
     /// <summary>What the next start adds after the import.</summary>
     protected Action<AkkaConfigurationBuilder> Features { get; set; } = _ => { };
 
-    private protected ImportReport Report => SqlImports.Of(Sys).Report().Imports.Single();
+    private protected ImportReport Report => HostParts.Of(Sys).Imports.Report().Imports.Single();
 
     /// <summary>The queries that the application has, by the id of the SQL plugin.</summary>
     protected T QueriesOf<T>() where T : IReadJournal => PersistenceQuery.Get(Sys).ReadJournalFor<T>("akka.persistence.query.journal.sql");
@@ -47,12 +46,12 @@ public abstract class SqlNode : JournalNode
     protected Task ShowAsync(string text) =>
         Eventually.TrueAsync($"the import shows '{text}'", () => Report.Lines.Any(line => line.Contains(text, StringComparison.Ordinal)));
 
-    private protected Task<ImportVerification> VerifyAsync() => SqlImports.Of(Sys).Find(PluginSettings.FirstGroup)!.VerifyAsync(default);
+    private protected Task<ImportVerification> VerifyAsync() => HostParts.Of(Sys).Imports.Find(PluginSettings.FirstGroup)!.VerifyAsync(default);
 
     private protected Task<DiscardedImport> DiscardAsync(long? events = null) =>
-        ImportDiscard.Start(Sys, PluginSettings.FirstGroup, events)!;
+        HostParts.Of(Sys).Imports.Discard(PluginSettings.FirstGroup, events)!;
 
-    protected Task<HealthCheckResult> ReadinessAsync() => Hosting.ReplicationHealth.Ready(Sys);
+    protected Task<HealthCheckResult> ReadinessAsync() => Hosting.HostParts.Of(Sys).Health.ReadyAsync();
 
     /// <summary>Lets the plugins create their tables, and writes events such as "cart 1".</summary>
     protected async Task FillAsync(string id, int events, string settings = "")
@@ -63,5 +62,5 @@ public abstract class SqlNode : JournalNode
     }
 
     private protected async Task<ImportTarget> TargetAsync() =>
-        new(await PersistenceGroups.Of(Sys).DataOf(JournalPlugins.Replicated.Journal).Known!.UngatedAsync(0));
+        new(await HostParts.Of(Sys).Journals.DataOf(JournalPlugins.Replicated.Journal).Known!.UngatedAsync(0));
 }

@@ -41,7 +41,7 @@ public sealed class AgeingTests(ITestOutputHelper output) : IDisposable
             for (var turnover = 0; turnover < Turnovers; turnover++)
             {
                 await subject.TurnOverAsync();
-                skipped.Add(ReplicationExtension.Of(system).SkippedTombstones);
+                skipped.Add(HostParts.Of(system).Disk.SkippedTombstones);
             }
 
             await subject.FinishAsync();
@@ -76,11 +76,11 @@ public sealed class AgeingTests(ITestOutputHelper output) : IDisposable
             await subject.StartAsync(system);
             for (var turnover = 0; turnover < turnovers; turnover++)
                 await subject.TurnOverAsync();
-            var tombstones = ReplicationExtension.Of(system).SkippedTombstones;
+            var tombstones = HostParts.Of(system).Disk.SkippedTombstones;
             var admin = system.GetClusterAdmin();
             await admin.PurgeAsync();
 
-            var left = (await admin.VerifyAsync(PersistenceGroups.Of(system).DefaultJournal)).Replicas.Single().Check!;
+            var left = (await admin.VerifyAsync(HostParts.Of(system).Journals.DefaultJournal)).Replicas.Single().Check!;
             var tables = _folder.EnumerateFiles("*.sst", SearchOption.AllDirectories).Sum(file => file.Length);
             var entities = turnovers * subject.Live;
             output.WriteLine($"{entities} entities leave {left.Keys} rows of {left.Bytes} bytes, in files of {tables} bytes");

@@ -81,7 +81,7 @@ public sealed class NextReleaseRestoreTests : ProjectionNode
         await Sys.GetClusterAdmin().RestoreAsync(Backups, new() { Selection = new(BackupScope.Journal, "persistence"), As = "may-24" });
         await StartAsync(groups: 2);
 
-        var copy = JournalView.AllOf(Sys).Single(view => view.Plugins.Count == 0);
+        var copy = HostParts.Of(Sys).JournalViews.All().Single(view => view.Plugins.Count == 0);
         Assert.Equal(["may-24", "may-24-2"], copy.Groups);
         Assert.Equal("a", (await copy.IdsAsync("", "", 10, onlyWithSkipped: false, default)).Ids.Single().Id);
         More = _ => { };
@@ -95,7 +95,7 @@ public sealed class NextReleaseRestoreTests : ProjectionNode
     public async Task A_copy_retires_with_its_state_machine_and_fails_no_backup(bool isKeyspace)
     {
         Options = isKeyspace ? all => all.AddKeyspace("stock", () => new ItemCount()) : all => all.AddGroup("stock", () => new ItemCount());
-        await BackUpAsync(before: () => UntilAsync(() => ReplicationHealth.Ready(Sys), health => health.Status is HealthStatus.Healthy));
+        await BackUpAsync(before: () => UntilAsync(() => HostParts.Of(Sys).Health.ReadyAsync(), health => health.Status is HealthStatus.Healthy));
         await Sys.GetClusterAdmin().RestoreAsync(Backups, new() { Selection = BackupSelection.Of("stock", isKeyspace), As = "copy" });
         Options = _ => { };
 

@@ -35,12 +35,12 @@ public sealed class RestoredJournalTests : JournalNode
         await StartAsync(settings: Tenant, data: "new");
         Assert.Equal((2, 3), (await HighestAsync(First), await HighestAsync(Second)));
         Assert.Empty(Sys.GetClusterAdmin().BackupStatus.AwaitedRestore);
-        Assert.Equal(HealthStatus.Healthy, BackupFeature.Check(Sys).Status);
+        Assert.Equal(HealthStatus.Healthy, BackupFeature.Check(HostParts.Of(Sys)).Status);
 
         RestoreFrom = Path.Combine(Folder, "other");
         await StartAsync(settings: Tenant, data: "new");
         Assert.Equal(2, await HighestAsync(First));
-        Assert.Equal(HealthStatus.Degraded, BackupFeature.Check(Sys).Status);
+        Assert.Equal(HealthStatus.Degraded, BackupFeature.Check(HostParts.Of(Sys)).Status);
     }
 
     [Fact, Gate]
@@ -68,7 +68,7 @@ public sealed class RestoredJournalTests : JournalNode
         var admin = Sys.GetClusterAdmin();
         await Eventually.TrueAsync("the mistake shows", () => admin.BackupStatus.AwaitedRestore.Contains("does not exist"));
 
-        foreach (var health in await Task.WhenAll(ReplicationHealth.Ready(Sys), ReplicationProbes.ServingAsync(Sys)))
+        foreach (var health in await Task.WhenAll(HostParts.Of(Sys).Health.ReadyAsync(), ReplicationProbes.ServingAsync(Sys)))
             Assert.Equal((HealthStatus.Unhealthy, admin.BackupStatus.AwaitedRestore), (health.Status, health.Description));
         await Eventually.TrueAsync("the attempt has ended", () => admin.BackupStatus.Running.Length == 0);
         await admin.RestoreAsync(Backups, new());

@@ -1,4 +1,4 @@
-using Actors.Hosting.Journals;
+using Actors.Hosting;
 using Actors.Membership;
 using Akka.Actor;
 using Akka.Persistence;
@@ -12,7 +12,7 @@ public sealed class SkippedEventTests : JournalNode
 {
     private static readonly JournalPlugins Plugins = JournalPlugins.Replicated;
 
-    private IJournalView View => Assert.Single(IJournalFeature.ViewsOf(Sys));
+    private JournalView View => Assert.Single(HostParts.Of(Sys).JournalViews.All());
 
     [Theory, Gate]
     [InlineData(1)]
@@ -63,7 +63,7 @@ public sealed class SkippedEventTests : JournalNode
         await StartAsync(settings: """akka.persistence.journal.b.class = "Actors.Persistence.ReplicatedJournal, Actors.Application" """);
         var target = Plugins with { Journal = "akka.persistence.journal.b" };
         await WriteAsync(Plugins, "cart", 1, 3);
-        await IJournalFeature.ViewsOf(Sys)[0].MarkAsync("cart", 3, isSkipped: true, "ops", "wrong", default);
+        await HostParts.Of(Sys).JournalViews.All()[0].MarkAsync("cart", 3, isSkipped: true, "ops", "wrong", default);
 
         await JournalCopy.CopyAsync(Sys, Source.Single("cart"), Plugins, target);
 
@@ -80,7 +80,7 @@ public sealed class SkippedEventTests : JournalNode
             """);
         await WriteAsync(Plugins with { Journal = "akka.persistence.journal.b" }, "invoice", 1, 1);
 
-        var views = IJournalFeature.ViewsOf(Sys);
+        var views = HostParts.Of(Sys).JournalViews.All();
 
         Assert.Equal(["persistence persistence-2", "persistence.b"], views.Select(view => string.Join(' ', view.Groups)));
         Assert.Equal(["akka.persistence.journal.c", Plugins.Journal, Plugins.SnapshotStore], views[0].Plugins);

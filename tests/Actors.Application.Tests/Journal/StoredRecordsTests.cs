@@ -1,3 +1,4 @@
+using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Failover;
@@ -271,7 +272,7 @@ public sealed class StoredRecordsTests
     private static async Task<IEnumerable<string>> PayloadsAsync()
     {
         var system = ActorSystem.Create("records");
-        var codec = new PayloadCodec((ExtendedActorSystem)system, serializer: null);
+        var codec = HostParts.Of(system).Codecs.Default;
         string[] lines =
         [
             Line("content of an event", codec.Encode(new Persistent(Bytes(3), 1, "cart", "manifest", writerGuid: "writer", timestamp: Time.Ticks)).Content.Span),

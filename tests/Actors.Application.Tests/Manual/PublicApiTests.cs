@@ -7,7 +7,6 @@ namespace Actors.Application.Tests;
 public sealed class PublicApiTests
 {
     [Theory]
-    [InlineData("Actors.Persistence")]
     [InlineData("Actors.Application")]
     [InlineData("Actors.Contracts")]
     public void The_public_types_of_a_package_are_the_approved_ones(string package)

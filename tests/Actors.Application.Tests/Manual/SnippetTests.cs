@@ -127,7 +127,6 @@ public sealed partial class SnippetTests
     [InlineData("src/Actors/README.md")]
     [InlineData("src/Actors.Edge/README.md")]
     [InlineData("src/Actors.Hosting/README.md")]
-    [InlineData("src/Actors.Persistence/README.md")]
     [InlineData("src/Actors.TestKit/README.md", "Actors.TestKit")]
     [InlineData("src/Actors.HttpCache/README.md", "Actors.HttpCache", GivenForCache)]
     [InlineData("src/Actors.HttpCache/migration.md", "Actors.HttpCache", GivenForCache)]

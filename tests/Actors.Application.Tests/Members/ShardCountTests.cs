@@ -1,3 +1,4 @@
+using Actors.Hosting;
 using Actors.Persistence.Members;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
@@ -26,7 +27,7 @@ public sealed class ShardCountTests
                     registry.Get<Diary>().Tell(new ShardingEnvelope("ann", new Write("too early"))))));
             await other.LogsAsync("the entity 'diaries' has 7 shards here, but 6 on n0");
             await Eventually.TrueAsync("the host stops", () => IsStopping(other));
-            Assert.False(ShardCountGuard.Find(other.System)!.IsAdmitted);
+            Assert.False(HostParts.Of(other.System).ShardGuard!.IsAdmitted);
             await cluster.StopAsync(other);
         }
 
@@ -44,7 +45,7 @@ public sealed class ShardCountTests
         await Eventually.TrueAsync("one host stops", () => both.Any(IsStopping));
         var (refused, admitted) = (both.Single(IsStopping), both.Single(app => !IsStopping(app)));
         Assert.Equal(["tea!"], await admitted["ann"].Ask(new Write("tea")));
-        Assert.False(ShardCountGuard.Find(refused.System)!.IsAdmitted);
+        Assert.False(HostParts.Of(refused.System).ShardGuard!.IsAdmitted);
 
         await cluster.StopAsync(refused);
         await cluster.StopAsync(admitted);

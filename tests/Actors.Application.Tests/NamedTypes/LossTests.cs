@@ -127,7 +127,7 @@ public sealed class LossTests : IAsyncLifetime
             .WithCustomSerializer("other", [typeof(object)], system => new NullSerializer(system)));
         Assert.Contains("tries only the values of the replicated journal", Assert.Single(_warnings.Lines));
 
-        new PayloadCodec(system, serializer: null).Encode(new State { Cached = Used("a") });
+        HostParts.Of(system).Codecs.Default.Encode(new State { Cached = Used("a") });
 
         Assert.Contains("Cached._upper", _warnings.Lines.Last());
     }

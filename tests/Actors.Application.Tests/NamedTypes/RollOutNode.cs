@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Actors.Hosting.Journals;
+using Actors.Hosting;
 using Actors.Persistence.Projections;
 using Actors.Typed;
 using Akka.Actor;
@@ -115,7 +115,7 @@ internal sealed class RollOutNode(IServiceProvider services, string run)
     /// <summary>The manifest of the cart's last event.</summary>
     private async Task<string[]> FormsAsync(int cart)
     {
-        var journal = IJournalFeature.ViewsOf(services.GetRequiredService<ActorSystem>())[0];
+        var journal = HostParts.Of(services.GetRequiredService<ActorSystem>()).JournalViews.All()[0];
         var id = (await journal.IdsAsync($"cart-{cart}.", "", 1, onlyWithSkipped: false, default)).Ids[0];
         return [$"'{(await journal.RecordsAsync(RecordKind.Event, id.Id, id.Highest, 1, default)).Records[0].Manifest}'"];
     }

@@ -2,7 +2,7 @@ using System.Runtime.Serialization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Actors.Hosting.Journals;
+using Actors.Hosting;
 using Actors.Typed;
 using Akka.Hosting;
 using Akka.Persistence;
@@ -129,7 +129,7 @@ public sealed class StoredTypeTests : JournalNode
         var query = await Assert.ThrowsAsync<SerializationException>(() => AllAsync(Queries.CurrentAllEvents(Offset.NoOffset())));
         Assert.Contains("no type has the name 'basket'", query.Message);
         Assert.Equal("basket", (await StoredAsync(RecordKind.Event)).Manifest);
-        await IJournalFeature.ViewsOf(Sys)[0].MarkAsync("cart", 1, isSkipped: true, "ops", "removed", default);
+        await HostParts.Of(Sys).JournalViews.All()[0].MarkAsync("cart", 1, isSkipped: true, "ops", "removed", default);
         Assert.Equal([new Ordered(Tea)], await EventsAsync());
     }
 
@@ -177,7 +177,7 @@ public sealed class StoredTypeTests : JournalNode
 
     private async Task<(int? Serializer, string Manifest, string Json)> StoredAsync(RecordKind kind, long number = 1)
     {
-        var record = (await IJournalFeature.ViewsOf(Sys)[0].RecordsAsync(kind, "cart", number, 1, default)).Records[0];
+        var record = (await HostParts.Of(Sys).JournalViews.All()[0].RecordsAsync(kind, "cart", number, 1, default)).Records[0];
         return (record.Serializer, record.Manifest, Encoding.UTF8.GetString(record.Payload!.Value.Span));
     }
 

@@ -1,4 +1,5 @@
 using Actors.EntityRuntime;
+using Actors.Hosting;
 using Actors.Persistence.Projections;
 using Actors.Application.Tests.Durable;
 using Actors.Replication;
@@ -119,7 +120,7 @@ public sealed class UpgradeTests : NotebookTest
         await Book().Ask(new Order(Verb.Record, Euros: 1, Times: 100));
         var journal = Journal.Unchecked[0].Entities;
         var start = await journal.ReadStartAsync("book-ann");
-        var shape = EntityHost.Of(App.System).StateOf(new HostedClass("books", EntityClass.Of(typeof(OldBar)))).Shape;
+        var shape = HostParts.Of(App.System).Entities.StateOf(new HostedClass("books", EntityClass.Of(typeof(OldBar)))).Shape;
         var legacy = start.Snapshot! with { Shape = shape.LegacyHash };
         await journal.CommitAsync(
             "book-ann", new() { PersistenceId = "book-ann"u8.ToArray(), Head = start.Head, Highest = 100, Snapshot = legacy });

@@ -45,7 +45,7 @@ public sealed class DevelopmentNodeTests : IDisposable
             using var http = new HttpClient();
             Assert.Contains("<html", await http.GetStringAsync($"http://127.0.0.1:{port}/"));
             Assert.Contains("stock", await http.GetStringAsync($"http://127.0.0.1:{port}/v1/status"));
-            await Eventually.TrueAsync("the node is ready", async () => (await ReplicationHealth.Ready(system)).Description is null);
+            await Eventually.TrueAsync("the node is ready", async () => (await HostParts.Of(system).Health.ReadyAsync()).Description is null);
             Assert.All(Warnings.Of(system, source => !WarnsOfDelays(source)), Assert.Fail);
             await host.StopAsync();
         }
@@ -70,7 +70,7 @@ public sealed class DevelopmentNodeTests : IDisposable
             Assert.Equal(1, (await keys.TryIncrementAsync("us/bob"u8.ToArray(), timeout: Patience)).Number);
         }
 
-        Assert.Null(ReplicationHealth.Placement(system).Description);
+        Assert.Null(HostParts.Of(system).Health.Placement().Description);
         await host.StopAsync();
     }
 
@@ -83,9 +83,9 @@ public sealed class DevelopmentNodeTests : IDisposable
         await host.StartAsync();
         var system = host.Services.GetRequiredService<ActorSystem>();
 
-        await Eventually.TrueAsync("the node is ready", async () => (await ReplicationHealth.Ready(system)).Description is null);
+        await Eventually.TrueAsync("the node is ready", async () => (await HostParts.Of(system).Health.ReadyAsync()).Description is null);
 
-        var health = ReplicationHealth.Placement(system);
+        var health = HostParts.Of(system).Health.Placement();
         Assert.Equal("Degraded", $"{health.Status}");
         Assert.Equal("keyspace 'orders' breaks its promise copies = 3: orders.s1 has 1 of 3 copies", health.Description);
         await host.StopAsync();

@@ -71,7 +71,7 @@ public sealed class HostedDefaultsTests : IDisposable
         var system = SystemOf(app);
         var (peer, question) = (new KeeperSerializer(system), new PortQuestion(7));
 
-        Assert.False(system.HasExtension<DirectConnections>());
+        Assert.Null(HostParts.Of(system).Existing<DirectConnections>());
         Assert.Equal(question, system.Serialization.Deserialize(peer.ToBinary(question), peer.Identifier, peer.Manifest(question)));
     }
 

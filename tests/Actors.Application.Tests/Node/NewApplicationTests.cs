@@ -158,7 +158,7 @@ public sealed class NewApplicationTests : IDisposable
         var queries = PersistenceQuery.Get(app.System).ReadJournalFor<ReplicatedReadJournal>(ReplicatedReadJournal.Identifier);
         var tagged = await queries.CurrentEventsByTag("diary", Offset.NoOffset()).RunWith(Sink.First<EventEnvelope>(), app.System);
         Assert.Equal(new Written("tea!"), tagged.Event);
-        Assert.Equal(CommitRule.Majority, IHostedNode.Of(app.System).Node.SettingsOf(new GroupId("persistence"))!.Commit);
+        Assert.Equal(CommitRule.Majority, HostParts.Of(app.System).Host.Node.SettingsOf(new GroupId("persistence"))!.Commit);
     }
 
     [Fact]
@@ -187,7 +187,7 @@ public sealed class NewApplicationTests : IDisposable
         Assert.Contains("'lossy' cannot be written", (await RefusalAsync(new Lossy().With(1))).Message);
         Assert.Contains(
             "maximum-frame-size", Assert.Throws<SerializationException>(() => app["ann"].Tell(new string('x', 128_000))).Message);
-        var atStart = Assert.Throws<ConfigurationException>(() => new MessageCheck(app.System).RequireNames([typeof(Generic<int>)]));
+        var atStart = Assert.Throws<ConfigurationException>(() => HostParts.Of(app.System).MessageCheck.RequireNames([typeof(Generic<int>)]));
         Assert.Matches("^the request .*Generic.* give it .Name.*; the reply of .*, List<Int32>, has no declared name", atStart.Message);
 
         Task<SerializationException> RefusalAsync(IRequest<object> request) =>

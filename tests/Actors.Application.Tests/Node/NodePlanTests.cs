@@ -60,7 +60,7 @@ public sealed class NodePlanTests
         var app = WithFeatures(stages.OrderDescending().Select(stage => new OneStep(stage, system =>
         {
             _events.Enqueue($"start {stage}");
-            NodeLifecycle.Of(system).OnStop(stage, "note", () => Task.Run(() => _events.Enqueue($"stop {stage}")));
+            HostParts.Of(system).Lifecycle.OnStop(stage, "note", () => Task.Run(() => _events.Enqueue($"stop {stage}")));
         })));
 
         await using (app)
@@ -109,8 +109,8 @@ public sealed class NodePlanTests
         await app.StartAsync();
 
         Assert.Equal(["tea!"], await app["ann"].Ask(new Write("tea")));
-        Assert.Equal(NodeKind.Node, NodePlan.Of(app.System).Kind);
-        Assert.Null(DirectConnections.Of(app.System).Listener);
+        Assert.Equal(NodeKind.Node, HostParts.Of(app.System).Plan.Kind);
+        Assert.Null(HostParts.Of(app.System).DirectConnections.Listener);
         Assert.False(Directory.Exists(_folder));
     }
 
@@ -123,7 +123,7 @@ public sealed class NodePlanTests
 
     private sealed class OneStep(NodeStage stage, Action<ActorSystem> start) : NodeFeature
     {
-        public override IEnumerable<StartStep> Steps => [StartStep.In(stage, start)];
+        public override IEnumerable<StartStep> Steps => [StartStep.In(stage, parts => start(parts.System))];
     }
 
     private sealed class ClockAhead : IClock

@@ -22,7 +22,7 @@ public sealed class QuarantinedJoinTests
 
     private sealed class Quarantine(ExtendedActorSystem by) : NodeFeature
     {
-        public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Store, Begin)];
+        public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Store, parts => Begin(parts.System))];
 
         private void Begin(ExtendedActorSystem system) =>
             ((IRemoteActorRefProvider)by.Provider).Quarantine(system.Provider.DefaultAddress, AddressUidExtension.Uid(system));

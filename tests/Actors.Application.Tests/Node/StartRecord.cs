@@ -28,7 +28,7 @@ internal sealed class StartRecord
         from name in (string[])
         [
             "Akka", "Akka.Remote", "Akka.Cluster", "Akka.Cluster.Tools", "Akka.Cluster.Sharding", "Akka.DistributedData",
-            "Akka.Persistence", "Akka.Persistence.Query", "Akka.Persistence.Sql", "Akka.Streams", "Actors", "Actors.Persistence",
+            "Akka.Persistence", "Akka.Persistence.Query", "Akka.Persistence.Sql", "Akka.Streams", "Actors", "Actors.Application",
         ]
         let assembly = Assembly.Load(name)
         from resource in assembly.GetManifestResourceNames()
@@ -103,14 +103,14 @@ internal sealed class StartRecord
 
     private static IEnumerable<string> PartsOf(ActorSystem system)
     {
-        var hasDisk = system.HasExtension<ReplicationExtension>();
+        var hasDisk = HostParts.Of(system).Existing<HostedDiskNode>() is not null;
         var groups = hasDisk ? system.GetReplication().Groups : [];
         return
         [
             .. groups.Where(group => !Replication.ReservedGroups.Contains(group)).Select(group => $"group {group}").Order(),
             .. ActorRegistry.For(system).Select(entry => $"registry {entry.Key.Name}").Order(),
             .. StopsOf(system).Select(stop => $"part {stop.Split(' ')[1]}"),
-            .. hasDisk && ReplicationExtension.Of(system).HttpUrl.Length > 0 ? ["the HTTP API"] : (string[])[],
+            .. hasDisk && HostParts.Of(system).Disk.HttpUrl.Length > 0 ? ["the HTTP API"] : (string[])[],
         ];
     }
 

@@ -62,7 +62,7 @@ public sealed class DefaultPluginTests : IDisposable
         await RunAsync(FallBack, async system =>
         {
             Assert.Equal("tea milk rice", await TellAsync(system, "cart", "rice"));
-            Assert.False(DefaultPlugins.MayHaveOrphanedSnapshots(system));
+            Assert.False(HostParts.Of(system).Plan.Find<JournalFeature>()!.Plugins.MayHaveOrphanedSnapshots(system.Settings.Config));
             await LoggedAsync($"Information: persistent actors use the journal {Journal}.replicated and the snapshot store {Store}.rep");
         });
     }
@@ -124,7 +124,7 @@ public sealed class DefaultPluginTests : IDisposable
         {
             await TellAsync(system, "cut", "tea", Notes.Save, "milk");
             await TellAsync(system, "whole", "salt");
-            await (await PersistenceGroups.Of(system).DataOf(local.Journal).WriterAsync("cut")).DeleteAsync("cut", 1);
+            await (await HostParts.Of(system).Journals.DataOf(local.Journal).WriterAsync("cut")).DeleteAsync("cut", 1);
         });
 
         await RunAsync(Ignoring, async system =>

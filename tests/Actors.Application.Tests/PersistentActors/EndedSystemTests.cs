@@ -21,7 +21,7 @@ public sealed class EndedSystemTests : JournalNode
     public async Task After_the_end_of_a_node_each_call_fails_as_not_applied()
     {
         await StartNodeAsync(() => { });
-        var (group, keyspace, admin) = (Replication.Group("keys"), Replication.Keyspace("orders"), IHostedNode.Of(Sys).Node.Admin);
+        var (group, keyspace, admin) = (Replication.Group("keys"), Replication.Keyspace("orders"), HostParts.Of(Sys).Host.Node.Admin);
         var (projections, journal, news) = (Sys.GetProjections(), await JournalAsync("cart"), Sys.GetBroadcast().Group("news"));
         var (typed, entity) = (new TypedGroup<string, string>(Replication.Group("echo")), SilentActor());
         (await new KeyValueClient(keyspace.Keys).TryPutAsync("k", "v")).EnsureSuccess();

@@ -1,3 +1,4 @@
+using Actors.Hosting;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Query;
@@ -98,7 +99,7 @@ public sealed class PersistentActorTests(Node node)
     }
 
     private ValueTask<JournalClient> JournalAsync()
-        => PersistenceGroups.Of(node.System).DataOf(JournalPlugins.Replicated.Journal).WriterAsync(_id);
+        => HostParts.Of(node.System).Journals.DataOf(JournalPlugins.Replicated.Journal).WriterAsync(_id);
 
     private IActorRef Start() => node.System.ActorOf(Props.Create(() => new Words(_id)));
 

@@ -106,7 +106,7 @@ public sealed class EntityProjectionTests : NotebookTest
 
         async Task<IEnumerable<string>> ListAsync(string type)
         {
-            var view = NodePlan.Of(App.System).Find<EntityViewFeature>()!.ViewOf(App.System, Group)!;
+            var view = HostParts.Of(App.System).EntityViews.Find(Group)!;
             return (await view.ListAsync(type, prefix: "", after: "", limit: 10, default)).Entities.Select(entity => entity.Id);
         }
     }

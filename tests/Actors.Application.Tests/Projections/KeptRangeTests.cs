@@ -1,4 +1,3 @@
-using Actors.Hosting.Journals;
 using Actors.Replication.Operations;
 
 namespace Actors.Application.Tests;

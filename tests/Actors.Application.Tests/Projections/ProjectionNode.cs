@@ -23,7 +23,7 @@ public abstract class ProjectionNode : JournalNode
         Task.WhenAll(Enumerable.Range(0, 10).Select(id => WriteAsync($"{id}", first, count)));
 
     protected Task RestoredAsync() =>
-        Eventually.TrueAsync("the restore is complete", () => !IHostedNode.Of(Sys).Node.Root!.Local.MayAwaitRestore);
+        Eventually.TrueAsync("the restore is complete", () => !HostParts.Of(Sys).Host.Node.Root!.Local.MayAwaitRestore);
 
     protected async Task<SliceStatus> SliceAsync(Func<SliceStatus, bool> holds) =>
         (await UntilAsync(SlicesAsync, slices => slices.Any(holds))).First(holds);

@@ -14,7 +14,6 @@ public sealed class PublicApiTests
     [InlineData("Actors.Backups.S3")]
     [InlineData("Actors.TestKit")]
     [InlineData("Actors.Hosting")]
-    [InlineData("Actors.Hosting.Http")]
     [InlineData("Actors.HttpCache")]
     [InlineData("Actors.Edge")]
     public void The_public_types_of_a_package_are_the_approved_ones(string package)

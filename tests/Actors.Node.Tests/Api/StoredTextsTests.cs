@@ -8,7 +8,7 @@ namespace Actors.Tests.Api;
 [Trait("Part", "checks")]
 public sealed class StoredTextsTests
 {
-    private static readonly string[] Packages = ["Actors", "Actors.Edge", "Actors.Hosting", "Actors.Persistence"];
+    private static readonly string[] Packages = ["Actors", "Actors.Edge", "Actors.Hosting", "Actors.Application"];
 
     private static IEnumerable<Type> Types => Packages.SelectMany(package => Assembly.Load(package).GetTypes());
 

@@ -216,7 +216,7 @@ public sealed class AuthorityTests : RealTimeTest
         var config = (tls ?? identity.ToConfig()).WithFallback(Loopback.Remoting()).WithFallback(ActorsConfig.Default);
         var system = ActorSystem.Create("shop", BootstrapSetup.Create().WithConfig(config).And(identity.ToSetup()));
         _systems.Add(system);
-        DirectConnections.Of(system);
+        _ = HostParts.Of(system).DirectConnections;
         system.ActorOf(Props.Create(() => new Forwarding(TestActor)), ReplicationNode.Name);
         return system;
     }
@@ -226,11 +226,11 @@ public sealed class AuthorityTests : RealTimeTest
     {
         var (address, node, group) = (Loopback.AddressOf(to), new NodeId("shop-1"), new GroupId("g"));
         var nodes = new Dictionary<NodeId, NodeAddress> { [node] = new(address.Host, address.Port!.Value) };
-        var replica = new RemotePeers((ExtendedActorSystem)from, nodes).Replica(node, group);
+        var replica = from.NewRemotePeers(nodes).Replica(node, group);
         await AwaitConditionAsync(() =>
         {
             replica.Tell(new StatusRequest(group, "", 1), ActorRefs.NoSender);
-            return Task.FromResult(DirectConnections.Of(from).To(address).IsConnected(SystemClock.Instance.Elapsed));
+            return Task.FromResult(HostParts.Of(from).DirectConnections.To(address).IsConnected(SystemClock.Instance.Elapsed));
         }, RemainingOrDefault, TimeSpan.FromMilliseconds(50));
         await ExpectMsgAsync<StatusRequest>();
     }

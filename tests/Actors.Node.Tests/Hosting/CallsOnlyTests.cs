@@ -95,17 +95,17 @@ public sealed class CallsOnlyTests(ITestOutputHelper output) : RealTimeTest(outp
         await using var nodes = await new EmbeddedNodes(1, options => options.TlsFolder = _folder.Data).StartAsync();
         var system = nodes.Service<ActorSystem>(1);
         var jobs = new Jobs(TimeProvider.System, Sys.Log);
-        var peers = new ClientPeers((ExtendedActorSystem)Sys, client.ToConnectionTls(), jobs);
+        var peers = Sys.NewClientPeers(client.ToConnectionTls(), jobs);
         var status = new StatusRequest(EmbeddedNodes.Group, peers.AddressOf(TestActor), 1);
         peers.Place(new NodeId("n1"), nodes.AddressOf(1));
 
         var welcome = await Poll.UntilAsync(VisitAsync, answer => answer.Page?.Rows.Any(row => row.Key == "node/n1") is true);
-        var root = ReplicationExtension.Of(system).Node.Metadata;
+        var root = HostParts.Of(system).Disk.Node.Metadata;
 
         Assert.Contains(root.Rows.Keys, key => key.StartsWith(PlaceRecord.Prefix, StringComparison.Ordinal));
         Assert.DoesNotContain(welcome.Page!.Rows, row => row.Key.StartsWith(PlaceRecord.Prefix, StringComparison.Ordinal));
         await RequireClosedAsync(client, Loopback.AddressOf(system).Port!.Value, [3, 0, 0, 0, 1, 2, 3]);
-        var direct = DirectConnections.Of(system);
+        var direct = HostParts.Of(system).DirectConnections;
         await RequireClosedAsync(client, direct.PublicPort, new Actors.Hosting.Connections.Greeting(direct.Process, 1, 1).ToBytes());
         await VisitAsync();     // an answer to any status would have come by now
         await jobs.StopAsync();

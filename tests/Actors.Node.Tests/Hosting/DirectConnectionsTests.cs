@@ -27,7 +27,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
     {
     }
 
-    private DirectConnections Here => DirectConnections.Of(Sys);
+    private DirectConnections Here => HostParts.Of(Sys).DirectConnections;
 
     private static Config Remoting(int port) => Loopback.Remoting(port).WithFallback(ActorsConfig.Default);
 
@@ -49,7 +49,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
     {
         var other = StartOther();
         var address = Loopback.AddressOf(other);
-        var peers = new RemotePeers((ExtendedActorSystem)Sys, new Dictionary<NodeId, NodeAddress>());
+        var peers = Sys.NewRemotePeers(new Dictionary<NodeId, NodeAddress>());
         peers.Move(Other, address);
         await ConnectAsync(peers.Replica(Other, Group));
         Here.To(address).Close();
@@ -71,7 +71,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
         var other = StartOther();
         foreach (var system in new[] { Sys, other })
         {
-            _ = DirectConnections.Of(system);
+            _ = HostParts.Of(system).DirectConnections;
             system.Settings.InjectTopLevelFallback(ConfigurationFactory.ParseString("akka.some-extension.setting = 1"));       // as Akka.Persistence does
         }
 
@@ -143,7 +143,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
         using var folder = new TemporaryFolder();
         new DevelopmentCertificates(folder.Root).Create([("n1", []), ("n2", [])], TimeSpan.FromDays(90));
         var (here, other) = (Secured("n1"), Secured("n2"));
-        DirectConnections.Of(other);
+        _ = HostParts.Of(other).DirectConnections;
         other.ActorOf(Props.Create(() => new Forwarding(TestActor)), ReplicationNode.Name);
         var replica = ReplicaOn(other, here);
 
@@ -151,7 +151,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
         {
             Send(replica, 1);
             Assert.Equal(1, await ReceiveAsync(SendAgainAfter));
-            Assert.True(DirectConnections.Of(here).To(Loopback.AddressOf(other)).IsConnected(SystemClock.Instance.Elapsed));
+            Assert.True(HostParts.Of(here).DirectConnections.To(Loopback.AddressOf(other)).IsConnected(SystemClock.Instance.Elapsed));
         });
 
         ActorSystem Secured(string name)
@@ -171,7 +171,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
         var replica = ReplicaOn(other);
         await ConnectAsync(replica);
         using var stranger = new TcpClient();
-        await stranger.ConnectAsync("127.0.0.1", DirectConnections.Of(other).Listener!.Port);
+        await stranger.ConnectAsync("127.0.0.1", HostParts.Of(other).DirectConnections.Listener!.Port);
 
         await stranger.GetStream().WriteAsync(System.Text.Encoding.ASCII.GetBytes(greeting));
 
@@ -201,7 +201,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
     {
         var other = StartOther();
         var before = Process.GetCurrentProcess().Threads.Count;
-        var idle = Enumerable.Range(0, 600).Select(_ => new TcpClient("127.0.0.1", DirectConnections.Of(other).Listener!.Port)).ToList();
+        var idle = Enumerable.Range(0, 600).Select(_ => new TcpClient("127.0.0.1", HostParts.Of(other).DirectConnections.Listener!.Port)).ToList();
 
         await ConnectAsync(ReplicaOn(other));
 
@@ -235,7 +235,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
             Assert.Equal(1, await ReceiveAsync(SendAgainAfter));
         });
 
-        Assert.Null(DirectConnections.Of(other).Listener);
+        Assert.Null(HostParts.Of(other).DirectConnections.Listener);
     }
 
     [Fact]
@@ -260,7 +260,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
         var other = ActorSystem.Create("direct", ConfigurationFactory.ParseString(settings).WithFallback(Remoting(port)));
         _others.Add(other);
         if (hasConnections)
-            DirectConnections.Of(other);
+            _ = HostParts.Of(other).DirectConnections;
         other.ActorOf(Props.Create(() => new Forwarding(TestActor)), ReplicationNode.Name);
         return other;
     }
@@ -268,7 +268,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
     private IActorRef ReplicaOn(ActorSystem other, ActorSystem? from = null)
     {
         var address = Loopback.AddressOf(other);
-        return new RemotePeers((ExtendedActorSystem)(from ?? Sys), new Dictionary<NodeId, NodeAddress> { [Other] = new(address.Host, address.Port!.Value) }).Replica(Other, Group);
+        return (from ?? Sys).NewRemotePeers(new Dictionary<NodeId, NodeAddress> { [Other] = new(address.Host, address.Port!.Value) }).Replica(Other, Group);
     }
 
     /// <summary>Sends messages until they take a direct connection. Afterwards none is on its way.</summary>

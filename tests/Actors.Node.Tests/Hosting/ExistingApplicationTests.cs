@@ -90,7 +90,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
                 .WithNodePart(Options(index + 1, [.. ports.Select(each => $"127.0.0.1:{each}")])));
         }
 
-        Assert.True(ReplicationExtension.Of(SystemOf(_hosts[0])).Settings.MayBeReached);
+        Assert.True(HostParts.Of(SystemOf(_hosts[0])).Disk.Settings.MayBeReached);
         Assert.Equal(1, await SubmitAsync(_hosts[1]));
     }
 
@@ -156,7 +156,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
     /// <summary>Submits a command as soon as the node is ready.</summary>
     private static async Task<long> SubmitAsync(IHost host)
     {
-        await new Poller(Limit).UntilAsync(async () => (await ReplicationHealth.Ready(SystemOf(host))).Status is HealthStatus.Healthy);
+        await new Poller(Limit).UntilAsync(async () => (await HostParts.Of(SystemOf(host)).Health.ReadyAsync()).Status is HealthStatus.Healthy);
         return await new TypedGroup<string, long>(SystemOf(host).GetReplication().Group("mails")).SubmitAsync("mail", timeout: Limit);
     }
 

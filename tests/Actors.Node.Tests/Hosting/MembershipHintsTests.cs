@@ -23,7 +23,7 @@ public class MembershipHintsTests : RealTimeTest
         _self = ((ExtendedActorSystem)Sys).Provider.DefaultAddress;
         _other = _self.WithPort(Ports.Free());
         _nodes = new SortedDictionary<NodeId, NodeAddress> { [Self] = new("127.0.0.1", _self.Port!.Value), [Other] = new("127.0.0.1", _other.Port!.Value) };
-        _hints = Sys.ActorOf(MembershipHints.Props(new RemotePeers((ExtendedActorSystem)Sys, _nodes), TestActor));
+        _hints = Sys.ActorOf(MembershipHints.Props(Sys.NewRemotePeers(_nodes), TestActor));
         _hints.Tell(new Identify("started"));
         ExpectMsg<ActorIdentity>();
     }
@@ -65,7 +65,7 @@ public class MembershipHintsTests : RealTimeTest
         // A test cannot create a member, but this system has one. To a node elsewhere, it looks like another node.
         var member = Akka.Cluster.Cluster.Get(Sys).SelfMember;
         using var elsewhere = ActorSystem.Create("hints", Clustered);
-        var hints = Sys.ActorOf(MembershipHints.Props(new RemotePeers((ExtendedActorSystem)elsewhere, _nodes), TestActor));
+        var hints = Sys.ActorOf(MembershipHints.Props(elsewhere.NewRemotePeers(_nodes), TestActor));
 
         hints.Tell(new ClusterEvent.UnreachableMember(member));
         await ExpectMsgAsync(new PeerHint(Self, true));

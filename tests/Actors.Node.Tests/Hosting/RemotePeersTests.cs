@@ -18,8 +18,8 @@ public class RemotePeersTests : RealTimeTest
     {
         _other = ActorSystem.Create("peers", Loopback.Remoting());
         var nodes = new SortedDictionary<NodeId, NodeAddress> { [Self] = AddressOf(Sys), [Other] = AddressOf(_other) };
-        _here = new RemotePeers((ExtendedActorSystem)Sys, nodes);
-        _there = new RemotePeers((ExtendedActorSystem)_other, nodes);
+        _here = Sys.NewRemotePeers(nodes);
+        _there = _other.NewRemotePeers(nodes);
     }
 
     [Fact]

@@ -40,7 +40,7 @@ public sealed class RemovedCertificateTests : IDisposable
         await Poll.UntilAsync(() => RemotingAnswersAsync(from: 2));
         await Poll.UntilAsync(async () => (await nodes.Keys(1).TryPutAsync("key", "value")).Outcome is Outcome.Ok);
 
-        bool IsDirect((int From, int To) link) => DirectConnections.Of(nodes.Service<ActorSystem>(link.From))
+        bool IsDirect((int From, int To) link) => HostParts.Of(nodes.Service<ActorSystem>(link.From)).DirectConnections
             .To(Loopback.AddressOf(nodes.Service<ActorSystem>(link.To))).IsConnected(SystemClock.Instance.Elapsed);
 
         async Task<bool> RemotingAnswersAsync(int from)

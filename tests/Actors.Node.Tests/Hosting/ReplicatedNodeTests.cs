@@ -213,7 +213,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         await ReadyAsync(node);
         using var system = ActorSystem.Create("client");
         var (inbox, jobs) = (Inbox.Create(system), new Jobs(TimeProvider.System, system.Log));
-        var peers = new ClientPeers((ExtendedActorSystem)system, null, jobs);
+        var peers = system.NewClientPeers(null, jobs);
         var visit = new Request(Visit.Kind, 1, default, RootFields.Encode(new Visit("demo", 0, 0, false, []).Write));
         var message = new Requests(Greeting.Group, peers.AddressOf(inbox.Receiver), 1, default, 0, [visit]);
 
@@ -223,7 +223,7 @@ public sealed class ReplicatedNodeTests : IDisposable
 
         for (var i = 0; i < Visits; i++)
             Assert.IsType<Replies>(await inbox.ReceiveAsync(TimeSpan.FromSeconds(10)));
-        Assert.Equal(2, ClientConnections.Of(node.Services.GetRequiredService<ActorSystem>()).Count);
+        Assert.Equal(2, HostParts.Of(node.Services.GetRequiredService<ActorSystem>()).ClientConnections.Count);
         await Task.WhenAll(jobs.StopAsync(), node.StopAsync());
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Actors.Hosting;
 using Actors.Replication.Operations;
 using Akka.Actor;
 
@@ -9,7 +10,7 @@ namespace Actors;
 /// <param name="system">The application's actor system.</param>
 public sealed class Entities<TEntity>(ActorSystem system) where TEntity : class
 {
-    private readonly RegionClient _client = RegionClient.Of(system, typeof(TEntity));
+    private readonly RegionClient _client = HostParts.Of(system).NewRegionClient(typeof(TEntity));
 
     /// <summary>The shard region, for Akka's own messages such as <c>GetShardRegionState</c>.</summary>
     /// <exception cref="InvalidOperationException">Akka has not started yet.</exception>

@@ -4,7 +4,7 @@ using Akka.Cluster;
 namespace Actors.Persistence;
 
 /// <summary>Decides when the unanswered requests of one actor system are sent again. Its one timer runs only while some wait.</summary>
-internal sealed class AskRepeater : IExtension
+internal sealed class AskRepeater
 {
     /// <summary>No request is repeated for longer, so a <see cref="RequestMemory"/> can forget it.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
@@ -47,8 +47,6 @@ internal sealed class AskRepeater : IExtension
     }
 
     private TimeSpan Now => _time.GetElapsedTime(_start);
-
-    public static AskRepeater Of(ActorSystem system) => system.WithExtension<AskRepeater, Id>();
 
     /// <summary>Repeats a request until <paramref name="reply"/> completes.</summary>
     /// <param name="age">The time since it was sent.</param>
@@ -174,11 +172,5 @@ internal sealed class AskRepeater : IExtension
             else if (_silenceStep < Silences.Length - 1)
                 _silenceStep++;
         }
-    }
-
-    private sealed class Id : ExtensionIdProvider<AskRepeater>
-    {
-        public override AskRepeater CreateExtension(ExtendedActorSystem system) =>
-            new(TimeProvider.System, system.Provider is IClusterActorRefProvider ? RemovalsOf(Cluster.Get(system)) : () => false);
     }
 }

@@ -28,7 +28,7 @@ internal interface IOpenCall : ICaller
 
 /// <summary>The calls of one actor system that wait for replies. Any node can answer one at <c>/temp/calls/NUMBER</c>.</summary>
 /// <remarks>One timer reviews all calls, while some wait. So a call with a quick reply costs no timer.</remarks>
-internal sealed class CallTable : MinimalActorRef, IExtension
+internal sealed class CallTable : MinimalActorRef
 {
     public const string Name = "calls";
     public const int MaxCalls = 1_000_000;
@@ -44,14 +44,14 @@ internal sealed class CallTable : MinimalActorRef, IExtension
     private long _failed;
     private bool _isTimerSet;
 
-    private CallTable(ExtendedActorSystem system)
+    public CallTable(IActorRefProvider provider, AskRepeater repeater, CancellationToken ended)
     {
-        Provider = system.Provider;
+        Provider = provider;
         Path = Provider.TempContainer.Path / Name;
-        _repeater = AskRepeater.Of(system);
+        _repeater = repeater;
         using (ExecutionContext.SuppressFlow())     // the timer must not keep the context of the first request
             _timer = TimeProvider.System.CreateTimer(_ => Review(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        Ended = SystemEnd.Of(system).Ended;
+        Ended = ended;
         Ended.UnsafeRegister(_ => _open.Values.ToList().ForEach(call => call.OnSystemEnd()), state: null);
         Provider.RegisterTempActor(this, Path);
     }
@@ -66,8 +66,6 @@ internal sealed class CallTable : MinimalActorRef, IExtension
 
     /// <summary>How many calls have ended without a reply so far.</summary>
     public long Failed => Volatile.Read(ref _failed);
-
-    public static CallTable Of(ActorSystem system) => system.WithExtension<CallTable, Id>();
 
     public static ActorPath PathOf(Address node, long number) =>
         new RootActorPath(node) / "temp" / Name / number.ToString(CultureInfo.InvariantCulture);
@@ -126,10 +124,5 @@ internal sealed class CallTable : MinimalActorRef, IExtension
         Interlocked.Exchange(ref _isTimerSet, false);
         if (Volatile.Read(ref _count) > 0)
             SetTimer();
-    }
-
-    private sealed class Id : ExtensionIdProvider<CallTable>
-    {
-        public override CallTable CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }

@@ -12,7 +12,7 @@ namespace Actors;
 
 /// <summary>Refuses a message of an entity that could not travel between nodes, also while the entity is on this one.</summary>
 /// <remarks>Otherwise the mistake would show only in production, as a timeout.</remarks>
-internal sealed class MessageCheck(ActorSystem system)
+internal sealed class MessageCheck(ActorSystem system, bool isOnSingleNode)
 {
     public const string FrameSize = "akka.remote.dot-netty.tcp.maximum-frame-size";
 
@@ -20,7 +20,7 @@ internal sealed class MessageCheck(ActorSystem system)
     private const int EnvelopeBytes = 1_000;
 
     /// <summary>A single node sends nothing. So the check also writes each message, to find one that is lossy or too large.</summary>
-    public bool IsOnSingleNode { get; } = NodePlan.Of(system).Kind is NodeKind.Development or NodeKind.Test;
+    public bool IsOnSingleNode => isOnSingleNode;
 
     private long? FrameBytes => field ??= system.Settings.Config.GetByteSize(FrameSize);
 

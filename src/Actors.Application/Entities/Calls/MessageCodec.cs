@@ -12,14 +12,13 @@ namespace Actors.EntityRuntime;
 
 /// <summary>Turns requests, replies, messages and effects into bytes at once, so that no later change of an object alters them.</summary>
 /// <remarks>It follows the rules of the wire, also for what the journal stores. Null has no bytes.</remarks>
-internal sealed class MessageCodec(ExtendedActorSystem system) : IValueCodec
+internal sealed class MessageCodec(ExtendedActorSystem system, Declarations declarations, Upgrades upgrades, IComparesContracts? contracts)
+    : IValueCodec
 {
     /// <summary>What the envelopes, the ids and Akka.Remote add to a request or a reply.</summary>
     private const int EnvelopeBytes = 2_000;
 
     private readonly long _maxBytes = (system.Settings.Config.GetByteSize(MessageCheck.FrameSize) ?? int.MaxValue) - EnvelopeBytes;
-    private readonly Upgrades _upgrades = Upgrades.Of(system);
-    private readonly IComparesContracts? _contracts = NodePlan.Of(system).Find<IComparesContracts>();
 
     /// <summary>The first bytes of a value, which name its serializer and its type.</summary>
     public static ReadOnlyMemory<byte> TypeOf(ReadOnlyMemory<byte> bytes)
@@ -57,14 +56,14 @@ internal sealed class MessageCodec(ExtendedActorSystem system) : IValueCodec
     {
         var reader = new ByteReader(bytes);
         if (!bytes.IsEmpty && PayloadCodec.ReadPayloadHeader(ref reader) is (NamedTypeSerializer.Id, var name))
-            _contracts?.NoteStored(name, StoredIn.Messages);
+            contracts?.NoteStored(name, StoredIn.Messages);
     }
 
     /// <inheritdoc cref="RequestFingerprint.Canonical"/>
-    public long? CanonicalFingerprintOf(object request) => RequestFingerprint.Canonical(request, system);
+    public long? CanonicalFingerprintOf(object request) => RequestFingerprint.Canonical(request, system, declarations.Trial.Serializer);
 
     byte[] IValueCodec.Encode<T>(T value) => Write(UnionType.Unwrap(value)).ToArray();
 
     T IValueCodec.Decode<T>(ReadOnlySpan<byte> bytes) =>
-        UnionType.Wrap<T>(_upgrades.ToReadable(Read(bytes.ToArray())!, UnionType.CasesOf(typeof(T))));
+        UnionType.Wrap<T>(upgrades.ToReadable(Read(bytes.ToArray())!, UnionType.CasesOf(typeof(T))));
 }

@@ -8,12 +8,10 @@ using Akka.Serialization;
 namespace Actors;
 
 /// <summary>Gives the reply to an ask a form that has the same result on this node and on another one.</summary>
-internal sealed class PortableReplies(ActorSystem system)
+internal sealed class PortableReplies(MessageCheck check)
 {
     /// <summary>An exception's message may quote any data, and a reply must fit into a frame.</summary>
     private const int MaxMessageLength = 2_000;
-
-    private readonly MessageCheck _check = new(system);
 
     public static void AddSerializer(AkkaConfigurationBuilder akka) =>
         akka.WithCustomSerializer("actors-null-reply", [typeof(NullReply)], system => new NullSerializer(system));
@@ -32,7 +30,7 @@ internal sealed class PortableReplies(ActorSystem system)
             return reply;
         try
         {
-            return _check.Pass(reply) ?? NullReply.Instance;
+            return check.Pass(reply) ?? NullReply.Instance;
         }
         catch (SerializationException e)
         {
@@ -43,7 +41,7 @@ internal sealed class PortableReplies(ActorSystem system)
     // An ask throws the cause, so it does without a state that cannot travel.
     private Status.Failure TranslateFailure(Status.Failure failure, bool isRemote)
     {
-        if (_check.CopyOf(failure) is { } copy)
+        if (check.CopyOf(failure) is { } copy)
             return isRemote ? failure : copy;
         return failure.State is null
             ? new Status.Failure(new FailureReplyException(failure.Cause.GetType().Name, MessageOf(failure.Cause)))

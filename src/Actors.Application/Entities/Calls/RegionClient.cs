@@ -25,12 +25,13 @@ internal readonly record struct AskMode(bool MayArriveTwice, string? Token = nul
 
 /// <summary>Sends messages to the entities of one shard region.</summary>
 /// <param name="region">Completes when Akka has started the region.</param>
-internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef> region)
+/// <param name="direct">Null without direct calls.</param>
+/// <param name="waits">Only a node with an <see cref="Entity{TState}"/> may call it.</param>
+internal sealed class RegionClient(
+    ActorSystem system, Type type, Task<IActorRef> region, CallTable calls, MessageCheck check, MessageCodec codec, Upgrades upgrades,
+    DirectCallsFeature? direct, Func<EntityProjectionWait> waits)
 {
-    private readonly MessageCheck _check = new(system);
     private readonly EntityClass? _durable = EntityClass.Find(type);
-    private readonly Upgrades _upgrades = Upgrades.Of(system);
-    private readonly DirectCallsFeature? _direct = NodePlan.Of(system).Find<DirectCallsFeature>();
     private readonly string _entity = type.Name;
     private readonly Type? _idType = IdTypes.Of(type);
 
@@ -39,8 +40,6 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
     public IActorRef Region => region.IsCompletedSuccessfully ? region.Result : throw NotStarted();
 
     private static bool IsInEntity => EntityTurn.Current is not null || InternalCurrentActorCellKeeper.Current is not null;
-
-    private CallTable Calls => field ??= CallTable.Of(system);
 
     private CoordinatedShutdown Shutdown => field ??= CoordinatedShutdown.Get(system);
 
@@ -52,9 +51,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
     /// <summary>False on a client, where a gateway says which kind it has.</summary>
     private bool IsOrdinary => _durable is null && Gateway is null;
 
-    private RegionShortcut? Shortcut => field ??= Gateway is null ? _direct?.Shortcuts.GetValueOrDefault(Region.Path.Name) : null;
-
-    private MessageCodec Codec => field ??= new MessageCodec((ExtendedActorSystem)system);
+    private RegionShortcut? Shortcut => field ??= Gateway is null ? direct?.Shortcuts.GetValueOrDefault(Region.Path.Name) : null;
 
     public static TimeSpan TimeoutOf(ActorSystem system) =>
         system.Settings.AskTimeout > TimeSpan.Zero ? system.Settings.AskTimeout : AskRepeater.Window;
@@ -65,16 +62,6 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
     /// <summary>The class behind a contract on this node, or else the type itself.</summary>
     public static Type ClassOf(Type type, ActorsBuilder? declared) =>
         declared?.Entities.FirstOrDefault(entity => entity.Value == NameOfContract(type)).Key ?? type;
-
-    /// <param name="type">The class of the entities, or their contract.</param>
-    public static RegionClient Of(ActorSystem system, Type type)
-    {
-        var declared = NodePlan.Of(system).Find<ApplicationFeature>()?.Declared;
-        if (declared is { IsThinClient: true } && NameOfContract(type) is { } name)
-            return new(system, type, Task.FromResult<IActorRef>(new GatewayRef(GatewayRouter.Of(system), new GatewayTarget(name))));
-        var entity = ClassOf(type, declared);
-        return new(system, entity, ActorRegistry.For(system).GetAsync(entity));
-    }
 
     /// <inheritdoc cref="IdTypes.Normalize"/>
     public string Normalize(string id) => IdTypes.Normalize(_entity, _idType, id);
@@ -90,14 +77,14 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
             return;
         }
 
-        _durable?.RequireHandlerFor(message, _upgrades);
+        _durable?.RequireHandlerFor(message, upgrades);
         if (_durable is not null && EntityTurn.Current is not null)
             throw new InvalidOperationException($"a Tell from a handler is no part of its write: use Send<{_entity}>");
         if (_durable is not null && Shutdown.ShutdownReason is not null)
             throw NotApplied($"this node stops, so it takes no further Tell for {_entity}: send it at another node");
         var sender = EntityTurn.Current is null ? ActorCell.GetCurrentSelfOrNoSender() : null;
-        if (_check.IsOnSingleNode && sender is not null)
-            sender = new CheckedSender(sender, _check, Log);
+        if (check.IsOnSingleNode && sender is not null)
+            sender = new CheckedSender(sender, check, Log);
         var envelope = Envelope(id, message);
         CausedWrites.NoteCall();
         Region.Tell(envelope, sender);
@@ -113,7 +100,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
 
         return _durable is null
             ? throw new NotSupportedException($"only {_entity} knows its persistence id: use ActorSystem.WaitForProjectionAsync")
-            : EntityProjectionWait.RunAsync(system, name, EntityHost.Of(system).ClassOf(type).PersistenceIdOf(id), timeout, cancellation);
+            : waits().RunAsync(name, type, id, timeout, cancellation);
     }
 
     // Not async, because each state machine costs a read a few percent.
@@ -129,8 +116,8 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
                 timeout = Timeout.InfiniteTimeSpan;     // as with Akka's Ask
             if (timeout != Timeout.InfiniteTimeSpan)
                 ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
-            var unrouted = _direct is { Peers: not null } && !IsInEntity ? _direct.Unrouted : null;
-            if (unrouted is not null && (unrouted.IsFull() || !_direct!.Admission.Admits(Calls.Count, Calls.Failed)))
+            var unrouted = direct is { Peers: not null } && !IsInEntity ? direct.Unrouted : null;
+            if (unrouted is not null && (unrouted.IsFull() || !direct!.Admission.Admits(calls.Count, calls.Failed)))
                 return Task.FromException<TReply>(NotApplied(UnroutedCalls.WhyFull));
             var call = IsOrdinary ? OrdinaryCall<TReply>(id, request, mode) : DurableCall<TReply>(id, request, mode);
             unrouted?.Add(call, (((ShardingEnvelope)call.Request).Message as EntityRequest)?.Payload.Length ?? 0);
@@ -170,20 +157,21 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
         if (!string.IsNullOrEmpty(mode.Token))
             throw new NotSupportedException($"{_entity} is an ordinary actor, and takes no token: derive it from Entity<TState>");
         EntityTurn.Current?.Origin?.NoteAsk();
-        return new(Calls, _check, _entity)
+        return new(calls, check, _entity, request, codec: null)
         {
             Recipient = Region,
             Request = Envelope(id, request),
             Repeats = mode.MayArriveTwice,
+            MayArriveTwice = mode.MayArriveTwice,
             IsNested = IsInEntity,
         };
     }
 
-    private DurableCall<TReply> DurableCall<TReply>(string id, object request, AskMode mode)
+    private EntityCall<TReply> DurableCall<TReply>(string id, object request, AskMode mode)
     {
         request = UnionType.UnwrapRequired(request);
-        _durable?.RequireHandlerFor(request, _upgrades);
-        var first = new EntityRequest { Id = RequestId.New(), Payload = Codec.Write(request), Context = CallerContext.Current };
+        _durable?.RequireHandlerFor(request, upgrades);
+        var first = new EntityRequest { Id = RequestId.New(), Payload = codec.Write(request), Context = CallerContext.Current };
         var origin = EntityTurn.Current?.Origin;
         if (origin is not null)
         {
@@ -199,10 +187,10 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
             first.Id = RequestId.OfToken(Encoding.UTF8.GetBytes(mode.Token));
             first.Alias = null;
             first.NeedsReceipt = true;
-            first.CanonicalFingerprint = Codec.CanonicalFingerprintOf(request);
+            first.CanonicalFingerprint = codec.CanonicalFingerprintOf(request);
         }
 
-        var call = new DurableCall<TReply>(Calls, _check, _entity, Codec, request)
+        var call = new EntityCall<TReply>(calls, check, _entity, request, codec)
         {
             Recipient = Region,
             Request = new ShardingEnvelope(id, first),
@@ -220,7 +208,7 @@ internal sealed class RegionClient(ActorSystem system, Type type, Task<IActorRef
     private ShardingEnvelope Envelope(string id, object message)
     {
         ArgumentNullException.ThrowIfNull(message);
-        return new ShardingEnvelope(id, _check.Pass(message));
+        return new ShardingEnvelope(id, check.Pass(message));
     }
 
     private InvalidOperationException NotStarted() =>

@@ -12,9 +12,6 @@ internal static class RegionStart
 
     public static async Task<string?> WhyWaitsAsync(ActorSystem system, Type entity, string name)
     {
-        // The roll-out that adds an entity must get to the member that lacks it.
-        if (EntityHealth.Of(system).HasLackingMember)
-            return null;
         var isRegistered = ActorRegistry.For(system).TryGet(entity, out var region)
             && await IsRegisteredAsync(region).ConfigureAwait(false);
         return isRegistered ? null : $"the entities '{name}' wait for their coordinator in the Akka cluster";

@@ -1,3 +1,4 @@
+using Actors.Hosting;
 using Akka.Actor;
 
 namespace Actors.Persistence;
@@ -38,7 +39,8 @@ public static class RepeatingAsk
         if (cancellationToken.IsCancellationRequested)
             return Task.FromCanceled<T>(cancellationToken);
 
-        var call = new OpenCall<T>(CallTable.Of(SystemOf(recipient))) { Recipient = recipient, Request = message, Repeats = true };
+        var calls = HostParts.Of(SystemOf(recipient)).Calls;
+        var call = new OpenCall<T>(calls) { Recipient = recipient, Request = message, Repeats = true };
         return call.RunAsync(timeout, cancellationToken);
     }
 

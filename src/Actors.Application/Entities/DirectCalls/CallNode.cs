@@ -8,7 +8,7 @@ using Akka.Remote.Transport;
 namespace Actors.Calls;
 
 /// <summary>What the routes of one process share.</summary>
-internal sealed class CallNode(ExtendedActorSystem system, Transport? transport)
+internal sealed class CallNode(ExtendedActorSystem system, Transport? transport, CallTable table, NodeCredit credit)
 {
     private const string Detector = "akka.remote.transport-failure-detector";
 
@@ -20,11 +20,11 @@ internal sealed class CallNode(ExtendedActorSystem system, Transport? transport)
 
     public CallPayloads Payloads { get; } = new(system);
 
-    public CallTable Table { get; } = CallTable.Of(system);
+    public CallTable Table => table;
 
     public ILoggingAdapter Log { get; } = Logging.GetLogger(system, typeof(EntityRef));
 
-    public NodeCredit Credit { get; } = NodeCredit.Of(system);
+    public NodeCredit Credit => credit;
 
     public TellLimit Tells => field ??= new(system.Settings.Config, Log);
 

@@ -37,26 +37,26 @@ internal sealed class DirectCallsFeature(IEnumerable<string> entities) : NodeFea
     public RegionShortcut? AddShortcut(IActorRef region, int shards) =>
         Peers is not null && RegionShortcut.For(region, _outlet!, shards) is { } shortcut ? Shortcuts[region.Path.Name] = shortcut : null;
 
-    private void Start(ExtendedActorSystem system)
+    private void Start(HostParts parts)
     {
-        var port = SharedPort.Of(system);
-        var node = new CallNode(system, port.Transport);
+        var port = parts.SharedPort;
+        var node = new CallNode(parts.System, port.Transport, parts.Calls, parts.Credit);
         var peers = new CallPeers(node);
         var inlet = new CallInlet(node, peers, Shortcuts);
-        system.Provider.RegisterTempActor(inlet, inlet.Path);
+        parts.System.Provider.RegisterTempActor(inlet, inlet.Path);
         port.Accept = (first, connection) =>
             first.Span.StartsWith(CallConnection.Title) ? new CallListener(connection, inlet, node.Log).Greet(first, peers) : null;
-        Cluster.Get(system).Subscribe(peers, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
+        Cluster.Get(parts.System).Subscribe(peers, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
         var regions = entities.Select(Uri.EscapeDataString).ToHashSet();
-        new DroppedCalls(system, peers, regions).Subscribe();
+        new DroppedCalls(parts.System, peers, regions).Subscribe();
 
         if (!MailboxAccess.Use.IsComplete || !DirectSends.Use.IsComplete)
             return;
-        var remoting = ((IRemoteActorRefProvider)system.Provider).Transport;
+        var remoting = ((IRemoteActorRefProvider)parts.System.Provider).Transport;
         _outlet = new CallOutlet(node, peers, regions);
         if (_outlet.TryInstall(remoting))
             Peers = peers;
         else
-            AkkaCheck.Of(system).Require(DirectSends.WithOtherRemoting(remoting));
+            parts.AkkaCheck.Require(DirectSends.WithOtherRemoting(remoting));
     }
 }

@@ -7,7 +7,7 @@ namespace Actors.Flow;
 /// <summary>The credit that this process gives each caller with its answers. Thread-safe.</summary>
 /// <remarks>It shrinks while work piles up here. The calls then wait at their callers, where a refusal costs least.</remarks>
 /// <param name="hasPoolBacklog">True when much work waits for a thread.</param>
-internal sealed class NodeCredit(Func<bool> hasPoolBacklog, Func<long> memoryBytes) : IExtension
+internal sealed class NodeCredit(Func<bool> hasPoolBacklog, Func<long> memoryBytes)
 {
     /// <summary>One reply of the largest size.</summary>
     public const int Least = 128 << 10;
@@ -28,7 +28,7 @@ internal sealed class NodeCredit(Func<bool> hasPoolBacklog, Func<long> memoryByt
 
     public long Current => At(Stopwatch.GetElapsedTime(_start));
 
-    public static NodeCredit Of(ActorSystem system) => system.WithExtension<NodeCredit, Id>();
+    public static bool HasPoolBacklog() => ThreadPool.PendingWorkItemCount > ManyWorkItems;
 
     public long At(TimeSpan now)
     {
@@ -40,12 +40,5 @@ internal sealed class NodeCredit(Func<bool> hasPoolBacklog, Func<long> memoryByt
         var next = hasPoolBacklog() || HasRecoveryBacklog() ? 0.6 * _credit : Math.Pow(1.2, passed) * _credit;
         Volatile.Write(ref _credit, (long)Math.Clamp(next, Least, most));
         return _credit;
-    }
-
-    private sealed class Id : ExtensionIdProvider<NodeCredit>
-    {
-        public override NodeCredit CreateExtension(ExtendedActorSystem system) => new(
-            () => ThreadPool.PendingWorkItemCount > ManyWorkItems,
-            () => IHostedNode.Of(system).Node.Memory?.Bytes ?? long.MaxValue);
     }
 }

@@ -4,37 +4,7 @@ using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
 using Akka.Actor;
 
-namespace Actors.Hosting.Journals;
-
-/// <summary>What the HTTP API needs of Actors.Application, which is built on top of it.</summary>
-internal interface IEntityViewFeature
-{
-    /// <summary>Null unless that journal has the entities.</summary>
-    IEntityView? ViewOf(ActorSystem system, string journal);
-}
-
-/// <summary>An operator's view of the entities that a node declares. No call starts an entity.</summary>
-/// <remarks>Each call throws <see cref="OperationFailedException"/> when a group refuses it or does not answer.</remarks>
-internal interface IEntityView
-{
-    /// <summary>Their names in <c>AddEntity</c>. Each other member takes only one of these.</summary>
-    IReadOnlyList<string> Types { get; }
-
-    /// <param name="after">Empty, or <see cref="EntityList.ContinueWith"/>.</param>
-    Task<EntityList> ListAsync(string type, string prefix, string after, int limit, CancellationToken cancellation);
-
-    /// <summary>Why no entity of the type can have the id; usually null. The next calls take no such id.</summary>
-    string? FlawOfId(string type, string id);
-
-    /// <summary>Null for an id that has stored nothing.</summary>
-    Task<EntityDocument?> ShowAsync(string type, string id, CancellationToken cancellation);
-
-    /// <summary>The items that <see cref="ChangeBacklogAsync"/> would change.</summary>
-    Task<IReadOnlyList<BacklogItem>> ListBacklogAsync(string type, string id, BacklogList list, int limit, CancellationToken cancellation);
-
-    /// <summary>Changes the entity's own items of a list, and the messages to and from it. Returns their number.</summary>
-    Task<long> ChangeBacklogAsync(string type, string id, BacklogList list, StepKind step, CancellationToken cancellation);
-}
+namespace Actors.Persistence;
 
 /// <param name="ContinueWith">Null after the last page.</param>
 internal sealed record EntityList(IReadOnlyList<EntityEntry> Entities, string? ContinueWith);

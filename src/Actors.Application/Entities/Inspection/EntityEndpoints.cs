@@ -1,4 +1,5 @@
-using Actors.Hosting.Journals;
+using Actors.Inspection;
+using Actors.Persistence;
 using Actors.Replication.Backlog;
 using Akka.Actor;
 using static Actors.Hosting.Http.ApiContent;
@@ -76,7 +77,7 @@ internal static class EntityEndpoints
             new BacklogChange(await view.ChangeBacklogAsync(type, id, list, step, request.Context.RequestAborted)));
     }
 
-    private static async Task AnswerAsync<T>(ApiRequest request, Query query, Func<IEntityView, string, string, Task<T>> ofEntity)
+    private static async Task AnswerAsync<T>(ApiRequest request, Query query, Func<EntityView, string, string, Task<T>> ofEntity)
         where T : class
     {
         var (view, type) = ViewOf(request, query);
@@ -86,13 +87,9 @@ internal static class EntityEndpoints
         await request.Context.AnswerAsync(await ofEntity(view, type, id));
     }
 
-    private static IEntityView? FindView(ApiRequest request)
-    {
-        var system = request.Get<ActorSystem>();
-        return NodePlan.Of(system).Find<IEntityViewFeature>()?.ViewOf(system, request.GroupName);
-    }
+    private static EntityView? FindView(ApiRequest request) => request.Get<EntityViews>().Find(request.GroupName);
 
-    private static (IEntityView View, string Type) ViewOf(ApiRequest request, Query query)
+    private static (EntityView View, string Type) ViewOf(ApiRequest request, Query query)
     {
         var type = query.Required("type", "the name of the entities, as in AddEntity");
         var view = FindView(request) ?? throw NotFound(

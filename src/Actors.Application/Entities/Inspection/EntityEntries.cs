@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using Actors.Hosting.Journals;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;

@@ -2,7 +2,6 @@ using System.Globalization;
 using Actors.Clustering;
 using Actors.EntityRuntime;
 using Actors.Hosting;
-using Actors.Hosting.Journals;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
@@ -17,22 +16,21 @@ using Akka.Hosting;
 namespace Actors.Inspection;
 
 /// <summary>Lets the HTTP API look into the entities.</summary>
-internal sealed class EntityViewFeature(ActorsBuilder declared, IServiceProvider services) : NodeFeature, IEntityViewFeature
+/// <param name="host">Null on a node without an <see cref="Entity{TState}"/>.</param>
+internal sealed class EntityViews(EntityHost? host, ActorsBuilder? declared, IServiceProvider services)
 {
     /// <summary>How long a request waits for a group. A person waits for the answer, and an election takes less.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    public IEntityView? ViewOf(ActorSystem system, string journal)
-    {
-        var host = EntityHost.Of(system);
-        return host.Journal.Known is { } groups && groups.Names[0] == journal
-            ? new EntityView(host, groups.Within(Timeout), declared, services)
-            : null;
-    }
+    /// <summary>Null unless that journal has the entities.</summary>
+    public EntityView? Find(string journal) => host?.Journal.Known is { } groups && groups.Names[0] == journal
+        ? new EntityView(host, groups.Within(Timeout), declared!, services)
+        : null;
 }
 
 /// <summary>Reads entities from the journal. It replays a state on an object of its own, so it also shows an entity that hangs.</summary>
-internal sealed class EntityView(EntityHost host, JournalGroups groups, ActorsBuilder declared, IServiceProvider services) : IEntityView
+/// <remarks>No call starts an entity. Each throws <see cref="OperationFailedException"/> when a group refuses it or is silent.</remarks>
+internal sealed class EntityView(EntityHost host, JournalGroups groups, ActorsBuilder declared, IServiceProvider services)
 {
     private const int LastEvents = 20;
 
@@ -58,6 +56,7 @@ internal sealed class EntityView(EntityHost host, JournalGroups groups, ActorsBu
         return new EntityList(await Task.WhenAll(entries).ConfigureAwait(false), page.HasMore ? page.Ids[^1].Id : null);
     }
 
+    /// <summary>Why no entity of the type can have the id; usually null. The next calls take no such id.</summary>
     public string? FlawOfId(string type, string id)
     {
         try
@@ -71,6 +70,7 @@ internal sealed class EntityView(EntityHost host, JournalGroups groups, ActorsBu
         }
     }
 
+    /// <summary>Null for an id that has stored nothing.</summary>
     public async Task<EntityDocument?> ShowAsync(string type, string id, CancellationToken cancellation)
     {
         var address = AddressOf(type, id);
@@ -110,6 +110,7 @@ internal sealed class EntityView(EntityHost host, JournalGroups groups, ActorsBu
         return [.. items.OrderBy(item => item.Time).Take(limit)];
     }
 
+    /// <summary>Changes the entity's own items of a list, and the messages to and from it. Returns their number.</summary>
     public async Task<long> ChangeBacklogAsync(string type, string id, BacklogList list, StepKind step, CancellationToken cancellation)
     {
         var reviews = await ReviewsAsync(AddressOf(type, id), list).ConfigureAwait(false);
@@ -130,7 +131,7 @@ internal sealed class EntityView(EntityHost host, JournalGroups groups, ActorsBu
     {
         foreach (var journal in groups.Unchecked)
             await journal.Entities.RequireLevelAsync().ConfigureAwait(false);
-        var node = IHostedNode.Of(host.System).Node;
+        var node = host.Node;
         return [.. groups.Names.Select(name => new BacklogReviews(node, node.Root?.Local, name, list) { Entity = entity.PersistenceId })];
     }
 
@@ -174,7 +175,7 @@ internal sealed class EntityView(EntityHost host, JournalGroups groups, ActorsBu
             var question = new GetClusterShardingStats(RegionTimeout);
             var stats = await region.Ask<ClusterShardingStats>(question, 2 * RegionTimeout).ConfigureAwait(false);
             var home = stats.Regions.FirstOrDefault(each => each.Value.Stats.ContainsKey(shard) || each.Value.Failed.Contains(shard)).Key;
-            return home is null ? null : MemberNames.Of(host.System, home);
+            return home is null ? null : host.NameOf(home);
         }
         catch (AskTimeoutException)
         {

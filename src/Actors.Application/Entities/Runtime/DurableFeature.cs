@@ -18,17 +18,17 @@ internal sealed class DurableFeature(HostedClass entity) : NodeFeature
 
     public override void Configure(AkkaConfigurationBuilder akka) => NodeRole.Add(akka, DueFeed.RoleOf(DueKind.Inbox, entity.Name));
 
-    private void Register(ExtendedActorSystem system)
+    private void Register(HostParts parts)
     {
-        var plugin = system.Settings.Config.GetString(EntityHost.JournalSetting);
-        if (!new PluginSettings(system.Settings.Config).Ids.Contains(plugin))
+        var plugin = parts.System.Settings.Config.GetString(EntityHost.JournalSetting);
+        if (!new PluginSettings(parts.System.Settings.Config).Ids.Contains(plugin))
         {
             throw new ConfigurationException($"the entity '{entity.Name}' needs receipts, messages and timers, which {plugin} lacks: "
                 + $"set {EntityHost.JournalSetting} = {JournalPlugins.Replicated.Journal}");
         }
 
-        var host = EntityHost.Of(system);
-        var check = new MessageCheck(system);
+        var host = parts.Entities;
+        var check = parts.MessageCheck;
         Type?[] types = [entity.Class.State.Type, entity.Class.EffectType, .. entity.Class.Messages];
         var events = entity.Class.EventType is { } declared ? check.UnnamedIn(declared).Where(type => !host.Adapts(type)) : [];
         if (types.OfType<Type>().SelectMany(check.UnnamedIn).Union(events).ToList() is [_, ..] unnamed)
@@ -36,11 +36,11 @@ internal sealed class DurableFeature(HostedClass entity) : NodeFeature
         host.Add(entity);
     }
 
-    private void StartFeed(ExtendedActorSystem system)
+    private void StartFeed(HostParts parts)
     {
-        ActorRegistry.For(system).TryGet(entity.Class.Type, out var region);
-        var host = EntityHost.Of(system);
-        var waker = new EntityWaker(CallTable.Of(system), region);
+        ActorRegistry.For(parts.System).TryGet(entity.Class.Type, out var region);
+        var host = parts.Entities;
+        var waker = new EntityWaker(parts.Calls, region);
         host.Wakers[entity.Name] = waker;
         DueFeed.Start(host, DueKind.Inbox, entity.Name, (_, id, stop) => waker.WakeAsync(id, stop));
     }

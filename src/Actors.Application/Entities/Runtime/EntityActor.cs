@@ -12,7 +12,7 @@ internal sealed class InboxStep : INoSerializationVerificationNeeded, IDeadLette
 /// <summary>The actor of an <see cref="Entity{TState}"/>. It runs one request or one step of the inbox at a time.</summary>
 internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : UntypedActor, IWithUnboundedStash
 {
-    private readonly InboxRunner _inbox = new(entity, InboxGuard.Of(entity.Host.System), queue.Self);
+    private readonly InboxRunner _inbox = new(entity, entity.Host.Inboxes, queue.Self);
     private IActorRef? _waker;
     private bool _isStepDue;
     private WaitingTells? _tells;

@@ -1,12 +1,14 @@
 using System.Collections.Concurrent;
 using System.Runtime.Serialization;
 using Actors.Backups;
+using Actors.Clustering;
 using Actors.Flow;
 using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Import;
+using Actors.Persistence.Members;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -51,7 +53,7 @@ internal sealed record HostedClass(string Name, EntityClass Class)
 }
 
 /// <summary>What all instances of <see cref="Entity{TState}"/> in one actor system share.</summary>
-internal sealed class EntityHost : IExtension
+internal sealed class EntityHost
 {
     public const string JournalSetting = "akka.persistence.journal.plugin";
 
@@ -60,36 +62,37 @@ internal sealed class EntityHost : IExtension
     private readonly Dictionary<Type, NamedTypeOptions> _named;
     private readonly IReadOnlyList<Declaration> _declared;
     private readonly EventAdapters _adapters;
-    private readonly EventDecoder _events;
+    private readonly IHostedNode _host;
+    private readonly IComparesContracts? _contracts;
 
-    private EntityHost(ExtendedActorSystem system)
+    public EntityHost(
+        ExtendedActorSystem system, IHostedNode host, PersistenceGroups journals, JournalCodecs codecs, MessageCodec messages,
+        Declarations declarations, Upgrades upgrades, IComparesContracts? contracts)
     {
-        var config = system.Settings.Config;
-        var plugin = config.GetString(JournalSetting);
-        var persistence = Akka.Persistence.Persistence.Instance.Apply(system);
+        var plugin = system.Settings.Config.GetString(JournalSetting);
+        _host = host;
+        _contracts = contracts;
         System = system;
-        Journal = PersistenceGroups.Of(system).DataOf(plugin);
+        Events = codecs.DecoderOf(plugin);
+        Journal = journals.DataOf(plugin);
         IgnoredSnapshots = IgnoredSnapshots.In(system);
-        Upgrades = Upgrades.Of(system);
-        Messages = new MessageCodec(system);
-        Stored = new PayloadCodec(system, new PluginSettings(config).SerializerOf(plugin, config.GetConfig(plugin)));
-        _events = new EventDecoder(system, plugin);
-        var passivator = Passivator.Of(system);
-        var atOnce = system.Settings.Config.GetInt("akka.persistence.max-concurrent-recoveries");
-        Recoveries = new Recoveries(atOnce, system.Scheduler, () => passivator.IsBehind);
-        NodeCredit.Of(system).HasRecoveryBacklog = () => Recoveries.HasBacklog;
-        ChecksStates = new MessageCheck(system).IsOnSingleNode || !NodePlatform.Of(system).HasSockets;
+        Upgrades = upgrades;
+        Messages = messages;
+        Stored = codecs.OfPlugin(plugin, system.Settings.Config.GetConfig(plugin));
         Log = Logging.GetLogger(system, typeof(EntityRef));
-        _adapters = persistence.AdaptersFor(ImportFeature.OwnerOfAdapters(system, plugin));
-
-        _declared = system.Settings.Setup.Get<Declarations>().GetOrElse(new Declarations()).Types;
+        _adapters = codecs.AdaptersOf(plugin);
+        _declared = declarations.Types;
         _named = _declared.Where(each => !each.Options.ReadOnly).ToDictionary(each => each.Type, each => each.Options);
         Json = new StateJson(_named.GetValueOrDefault);
     }
 
     public ExtendedActorSystem System { get; }
 
+    public ClusterNode Node => _host.Node;
+
     public PluginData Journal { get; }
+
+    public EventDecoder Events { get; }
 
     public Upgrades Upgrades { get; }
 
@@ -100,12 +103,19 @@ internal sealed class EntityHost : IExtension
 
     public StateJson Json { get; }
 
-    public Recoveries Recoveries { get; }
+    public required Recoveries Recoveries { get; init; }
+
+    public required InboxGuard Inboxes { get; init; }
+
+    public required ErasureRoles Erasures { get; init; }
+
+    /// <summary>By the classes of all entities, ordinary actors too.</summary>
+    public required IReadOnlyDictionary<Type, EntityIds> Ids { get; init; }
 
     public IgnoredSnapshots? IgnoredSnapshots { get; }
 
     /// <summary>True in tests and in development, where the checks of each turn are worth their time.</summary>
-    public bool ChecksStates { get; }
+    public required bool ChecksStates { get; init; }
 
     public ILoggingAdapter Log { get; }
 
@@ -117,7 +127,8 @@ internal sealed class EntityHost : IExtension
 
     public IEnumerable<HostedClass> Classes => _classes.Values;
 
-    public static EntityHost Of(ActorSystem system) => system.WithExtension<EntityHost, Id>();
+    /// <inheritdoc cref="IHostedNode.NameOf"/>
+    public string NameOf(Address member) => _host.NameOf(member);
 
     /// <exception cref="ConfigurationException">Another class has the same persistence ids.</exception>
     public void Add(HostedClass entity)
@@ -155,7 +166,7 @@ internal sealed class EntityHost : IExtension
     {
         try
         {
-            return _events.Decode(stored, content, Offset.NoOffset()).Select(adapted => adapted.Event);
+            return Events.Decode(stored, content, Offset.NoOffset()).Select(adapted => adapted.Event);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -168,7 +179,7 @@ internal sealed class EntityHost : IExtension
     public void NoteCannotReplay(StateType state)
     {
         foreach (var named in _declared.Where(each => state.Holds(each.Type)))
-            NodePlan.Of(System).Find<IComparesContracts>()?.NoteStored(named.Name, StoredIn.Snapshots);
+            _contracts?.NoteStored(named.Name, StoredIn.Snapshots);
     }
 
     private HostedState NewState(EntityClass entity)
@@ -176,10 +187,5 @@ internal sealed class EntityHost : IExtension
         var state = entity.State;
         var shape = new StateShape(state.Type, _named.Keys.Where(state.Holds).Union(state.Cases), Json, Upgrades);
         return new HostedState(entity, shape, Log);
-    }
-
-    private sealed class Id : ExtensionIdProvider<EntityHost>
-    {
-        public override EntityHost CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }

@@ -49,7 +49,7 @@ internal sealed class PendingCommit(EntityHost host, JournalGroups groups, Entit
     public void Send(SentMessage message)
     {
         var target = host.ClassOf(message.Entity).AddressOf(message.Id, groups);
-        EntityIds.RequireUnreserved(host.System, message.Entity, message.Id);
+        host.Ids[message.Entity].RequireUnreserved(message.Id);
         Commit.Messages.Add(new Parcel(ParcelKind.Message, EncodeItem(message.Message, EarlierErasure)) { From = self, To = target });
     }
 

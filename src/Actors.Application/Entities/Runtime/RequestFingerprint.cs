@@ -19,12 +19,11 @@ internal static class RequestFingerprint
         context.Json.Length == 0 ? 0 : BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(context.Json)));
 
     /// <summary>The hash of the declared name and the canonical JSON. Null for a request that has no such form.</summary>
-    public static long? Canonical(object request, ActorSystem system)
+    public static long? Canonical(object request, ExtendedActorSystem system, NamedTypeSerializer? names)
     {
-        if (system.Settings.Setup.Get<Declarations>() is not { HasValue: true, Value.Trial.Serializer: { } names })
+        if (names is null)
             return null;
-        var form = Serialization.WithTransport(
-            (ExtendedActorSystem)system, (names, request), static state => state.names.CanonicalFormOf(state.request));
+        var form = Serialization.WithTransport(system, (names, request), static state => state.names.CanonicalFormOf(state.request));
         return form is null ? null : (long)XxHash3.HashToUInt64(form);
     }
 }

@@ -122,7 +122,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
                 return Failed(message, changes, failure, hasCaller);
             }
 
-            if (changes.Erases && ErasureRoles.FindOlderMember(host.System) is { } member)
+            if (changes.Erases && host.Erasures.FindOlderMember() is { } member)
                 return RefuseErasure(changes, member);
             if (entity.CheckReplay(changes, Address.PersistenceId, _lastEvent) is { } difference)
                 return Failed(message, changes, difference, hasCaller);

@@ -32,6 +32,7 @@ internal sealed class EntityFeature<TEntity> : NodeFeature, IEntityFeature where
     private readonly EntityIds _ids;
     private readonly bool _passivatesIdle;
     private EntityType? _type;
+    private DirectCallsFeature? _direct;
     private bool _isProxy;
 
     /// <exception cref="ConfigurationException">The entity has no public constructor.</exception>
@@ -71,24 +72,25 @@ internal sealed class EntityFeature<TEntity> : NodeFeature, IEntityFeature where
     }
 
     // A proxy need not wait, because the members that run its entities may come later in the same roll-out.
-    public override Task<string?> WhyStartingAsync(ActorSystem system) =>
-        _isProxy ? base.WhyStartingAsync(system) : RegionStart.WhyWaitsAsync(system, typeof(TEntity), _name);
+    // And the roll-out that adds an entity must get to the member that lacks it.
+    public override Task<string?> WhyStartingAsync(HostParts parts) => _isProxy || parts.EntityHealth.HasLackingMember
+        ? base.WhyStartingAsync(parts)
+        : RegionStart.WhyWaitsAsync(parts.System, typeof(TEntity), _name);
 
     public override void Configure(AkkaConfigurationBuilder akka)
     {
         PortableReplies.AddSerializer(akka);
         EntitySerializer.AddTo(akka);
         akka.WithShardRegion<TEntity>(_name, id => Props.CreateBy(new EntityProducer<TEntity>(_services, _type!, id)), _ids, _options);
-        akka.WithActors((system, regions) =>
+        akka.WithActors((_, regions) =>
         {
             LateDeallocationGuard.Wrap(regions.Get<TEntity>());
-            var direct = NodePlan.Of(system).Find<DirectCallsFeature>();
-            if (direct?.Peers is { } peers)
+            if (_direct?.Peers is { } peers)
                 HandOffQueue.Wrap(regions.Get<TEntity>(), peers);
 
             // A shard that remembers its entities may keep messages in a stash.
             if (EntityClass.Find(typeof(TEntity)) is not null && !_ids.RemembersEntities)
-                _type!.Shortcut = direct?.AddShortcut(regions.Get<TEntity>(), _ids.MaxNumberOfShards);
+                _type!.Shortcut = _direct?.AddShortcut(regions.Get<TEntity>(), _ids.MaxNumberOfShards);
         });
     }
 
@@ -99,24 +101,26 @@ internal sealed class EntityFeature<TEntity> : NodeFeature, IEntityFeature where
     }
 
     /// <exception cref="ConfigurationException">This node runs the entity, but its services cannot create it.</exception>
-    private void Prepare(ExtendedActorSystem system)
+    private void Prepare(HostParts parts)
     {
-        var defaults = ClusterSharding.Get(system).Settings;
+        var defaults = ClusterSharding.Get(parts.System).Settings;
         var role = _options.Role ?? defaults.Role;
-        var runsEntities = string.IsNullOrEmpty(role) || Cluster.Get(system).SelfRoles.Contains(role);
+        var runsEntities = string.IsNullOrEmpty(role) || Cluster.Get(parts.System).SelfRoles.Contains(role);
         if (runsEntities)
             RequireConstructor();
 
         _isProxy = !runsEntities;
+        _direct = parts.Plan.Find<DirectCallsFeature>();
         _ids.RemembersEntities = _options.RememberEntities ?? defaults.RememberEntities;
         var idleTime = _options.PassivateIdleEntityAfter ?? defaults.PassivateIdleEntityAfter;
-        _type = new EntityType(system, typeof(TEntity).Name)
+        _type = new EntityType(parts.System, typeof(TEntity).Name, parts.MessageCheck)
         {
-            Passivator = MailboxQueues.CanReplace && !_ids.RemembersEntities ? Passivator.Of(system) : null,
+            Host = EntityClass.Find(typeof(TEntity)) is null ? null : parts.Entities,
+            Passivator = MailboxQueues.CanReplace && !_ids.RemembersEntities ? parts.Passivator : null,
             IdleTime = _passivatesIdle && idleTime > TimeSpan.Zero ? idleTime : null,
             StopMessage = _options.HandOffStopMessage ?? StopEntity.Request,
         };
-        EntityFailureListener.Subscribe(system, _type, _name);
+        EntityFailureListener.Subscribe(parts.System, _type, _name);
     }
 }
 

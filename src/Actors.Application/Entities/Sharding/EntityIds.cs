@@ -57,13 +57,10 @@ internal sealed class EntityIds(string entity, int shards) : HashCodeMessageExtr
 
     /// <summary>For a stored message, whose sender would never learn that the region refuses it.</summary>
     /// <exception cref="ArgumentException">An actor of Akka has the id as its name.</exception>
-    public static void RequireUnreserved(ActorSystem system, Type target, string id)
+    public void RequireUnreserved(string id)
     {
-        if (id is not (ReservedIds.HandOffStopper or ReservedIds.RememberEntitiesStore or ReservedIds.RememberEntitiesStarter))
-            return;
-        var ids = NodePlan.Of(system).Features.OfType<IEntityFeature>().First(feature => feature.Type == target).Ids;
-        if (ids.IsReserved(id))
-            throw ids.Reserved(id);
+        if (IsReserved(id))
+            throw Reserved(id);
     }
 
     public override string? EntityId(object message) => null;

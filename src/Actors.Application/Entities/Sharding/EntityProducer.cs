@@ -33,7 +33,7 @@ internal sealed class EntityProducer<TEntity>(IServiceProvider services, EntityT
 
     private EntityActor Host(DurableEntity entity, EntityFactory factory, EntityQueue queue)
     {
-        var host = EntityHost.Of(InternalCurrentActorCellKeeper.Current!.System);
+        var host = type.Host!;
         var hosted = host.ClassOf(typeof(TEntity));
         return new EntityActor(new StoredEntity(host, hosted, new EntityObject(host, hosted, factory, entity), id), queue);
     }

@@ -1,4 +1,5 @@
 using Actors.Calls;
+using Actors.EntityRuntime;
 using Akka.Actor;
 using Akka.Event;
 
@@ -6,9 +7,12 @@ namespace Actors;
 
 /// <summary>What all entities of one region on one node share.</summary>
 /// <param name="className">The name of the entities' class.</param>
-internal sealed class EntityType(ExtendedActorSystem system, string className)
+internal sealed class EntityType(ExtendedActorSystem system, string className, MessageCheck check)
 {
-    public PortableReplies Replies { get; } = new(system);
+    public PortableReplies Replies { get; } = new(check);
+
+    /// <summary>Null for ordinary actors.</summary>
+    public EntityHost? Host { get; init; }
 
     public IScheduler Scheduler => system.Scheduler;
 

@@ -24,7 +24,7 @@ internal interface IPassivatable
 /// <remarks>Akka's shards would stop all their idle entities at once, and that fills the thread pool for seconds.</remarks>
 /// <param name="clock">That of <see cref="IPassivatable.LastUse"/>.</param>
 /// <param name="capacity">Gets the number of entities, and says how many fit into the memory.</param>
-internal sealed class Passivator(TimeProvider time, Func<TimeSpan> clock, Func<int, int> capacity) : IExtension
+internal sealed class Passivator(TimeProvider time, Func<TimeSpan> clock, Func<int, int> capacity)
 {
     /// <summary>Each step also passivates as many entities as have started since the last one.</summary>
     public const int PerStep = 100;
@@ -55,8 +55,6 @@ internal sealed class Passivator(TimeProvider time, Func<TimeSpan> clock, Func<i
 
     /// <summary>True when entities start more quickly than others give way.</summary>
     public bool IsBehind => Count > 1.25 * Volatile.Read(ref _capacity);
-
-    public static Passivator Of(ActorSystem system) => system.WithExtension<Passivator, Id>();
 
     public void Add(IPassivatable entity)
     {
@@ -151,15 +149,4 @@ internal sealed class Passivator(TimeProvider time, Func<TimeSpan> clock, Func<i
     }
 
     private readonly record struct Candidate(IPassivatable Entity, TimeSpan LastUse, long Start, bool IsExpired);
-
-    private sealed class Id : ExtensionIdProvider<Passivator>
-    {
-        // A simulated node must not depend on the real heap.
-        public override Passivator CreateExtension(ExtendedActorSystem system)
-        {
-            var heap = new HeapWatch(Logging.GetLogger(system, typeof(EntityRef)));
-            Func<int, int> capacity = NodePlatform.Of(system).HasSockets ? heap.CapacityFor : _ => int.MaxValue;
-            return new Passivator(TimeProvider.System, () => system.Scheduler.MonotonicClock, capacity);
-        }
-    }
 }

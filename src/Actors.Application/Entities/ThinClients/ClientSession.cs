@@ -19,18 +19,18 @@ using Akka.Remote.Transport;
 namespace Actors.ThinClients;
 
 /// <summary>The node's end of one client's connection. It bounds the client's calls, and reads only declared names from it.</summary>
-internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature gateway, AssociationHandle connection) : IGatewayEnd
+internal sealed class ClientSession(
+    ExtendedActorSystem system, GatewayFeature gateway, AssociationHandle connection, CallTable table, NodeCredit credit,
+    Func<EntityProjectionWait> waits) : IGatewayEnd
 {
     private const string Full = "this client has too many open calls at one node: send fewer at a time";
 
     /// <summary>With so many unsent bytes, new calls are refused. Beyond twice as many, not even the refusals are read.</summary>
     private const int MaxUnsentBytes = UnsentReplies.MaxBytes;
 
-    private readonly NodeCredit _credit = NodeCredit.Of(system);
     private readonly OpenRequests _open = new();
     private readonly CallPayloads _payloads = new(system);
     private readonly UnsentReplies _replies = new();
-    private readonly CallTable _table = CallTable.Of(system);
     private volatile bool _isClosed;
 
     public bool IsClosed => _isClosed;
@@ -85,7 +85,7 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
                 _open.Remove(open);
         }
 
-        answer.Credit = _credit.Current;
+        answer.Credit = credit.Current;
         _payloads.WriteAnswer(answer, reply);
         if (!UnsentReplies.IsLarge(answer))
         {
@@ -108,8 +108,7 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
             case FrameKind.Request or FrameKind.Tell:
                 return await CallAsync(request, answer, stop).ConfigureAwait(false);
             case FrameKind.AwaitProjection when gateway.Declared.Durable.TryGetValue(request.Region, out var entity):
-                var id = entity.PersistenceIdOf(IdIn(request));
-                await EntityProjectionWait.RunAsync(system, request.Manifest, id, TimeoutOf(request), stop).ConfigureAwait(false);
+                await waits().RunAsync(request.Manifest, entity.Class.Type, IdIn(request), TimeoutOf(request), stop).ConfigureAwait(false);
                 return null;
             case FrameKind.Publish:
                 await TopicOf(request).PublishAsync(request.Payload, stop).ConfigureAwait(false);
@@ -132,7 +131,7 @@ internal sealed class ClientSession(ExtendedActorSystem system, GatewayFeature g
         var isTell = request.Kind is FrameKind.Tell;
         if (isTell)
             region.Tell(new ShardingEnvelope(id, message!), ActorRefs.NoSender);
-        var call = new RelayedCall(_table, answer)
+        var call = new RelayedCall(table, answer)
         {
             Recipient = region,
             Request = new ShardingEnvelope(id, isTell ? new Identify(messageId: null) : message!),

@@ -32,23 +32,23 @@ internal sealed class GatewayClientFeature(bool isThin, IEnumerable<string> topi
         EntitySerializer.AddTo(akka);
     }
 
-    private static void Listen(ExtendedActorSystem system)
+    private static void Listen(HostParts parts)
     {
-        var router = GatewayRouter.Of(system);
-        GatewayPort.Of(system).Open = connection => new GatewayLink(router, connection);
+        var router = parts.Router;
+        parts.GatewayPort.Open = connection => new GatewayLink(router, connection);
     }
 
-    private void Start(ExtendedActorSystem system)
+    private void Start(HostParts parts)
     {
-        var router = GatewayRouter.Of(system);
-        var client = ClientExtension.Of(system).Client;
+        var router = parts.Router;
+        var client = parts.Client.Client;
         router.Start(client);
         client.Node.Jobs.Repeat("review the calls", SweepInterval, _ =>
         {
             router.Sweep(SweepInterval);
             return Task.CompletedTask;
         });
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "tells", () => DrainAsync(router));
+        CoordinatedShutdown.Get(parts.System).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "tells", () => DrainAsync(router));
     }
 
     private async Task<Done> DrainAsync(GatewayRouter router)
@@ -60,7 +60,7 @@ internal sealed class GatewayClientFeature(bool isThin, IEnumerable<string> topi
         return Done.Instance;
     }
 
-    private HealthCheckResult Check(ActorSystem system) => GatewayRouter.Of(system).Inspect(pool =>
+    private HealthCheckResult Check(HostParts parts) => parts.Router.Inspect(pool =>
     {
         if (pool.TroubleWith(topics) is { } trouble)
             return new HealthCheckResult(isThin ? HealthStatus.Unhealthy : HealthStatus.Degraded, trouble);

@@ -23,7 +23,7 @@ internal sealed class GatewayFeature(ActorsBuilder declared) : NodeFeature
 
     private readonly Lock _lock = new();
     private readonly List<ClientSession> _sessions = [];
-    private ExtendedActorSystem _system = null!;
+    private HostParts _parts = null!;
     private Func<bool> _pollRemoval = () => false;
     private GatewayOffer _offer = new();
     private ITimer? _timer;
@@ -36,47 +36,47 @@ internal sealed class GatewayFeature(ActorsBuilder declared) : NodeFeature
     /// <summary>By the names of their entities.</summary>
     public Dictionary<string, IActorRef> Regions { get; private set; } = [];
 
-    private Cluster? Cluster => _system.Provider is IClusterActorRefProvider ? Cluster.Get(_system) : null;
+    private Cluster? Cluster => _parts.IsMember ? Cluster.Get(_parts.System) : null;
 
-    private ClusterIdentity? Identity => IHostedNode.Of(_system).Node.Root?.Local.Identity;
+    private ClusterIdentity? Identity => _parts.Host.Node.Root?.Local.Identity;
 
-    private ContractFeature Contracts => field ??= NodePlan.Of(_system).Find<ContractFeature>()!;
+    private ContractFeature Contracts => field ??= _parts.Plan.Find<ContractFeature>()!;
 
     private bool CanServe
     {
         get
         {
-            var lacksLease = _system.Settings.Setup.Get<Gates>() is { HasValue: true, Value.Entities.IsOpen: false };
+            var lacksLease = _parts.Gates is { Entities.IsOpen: false };
             return _isActive && Contracts.Gate.IsOpen && !lacksLease && Cluster?.SelfMember.Status is null or MemberStatus.Up;
         }
     }
 
-    private void Listen(ExtendedActorSystem system)
+    private void Listen(HostParts parts)
     {
-        _system = system;
+        _parts = parts;
         _offer = new GatewayOffer
         {
-            Application = system.Name,
+            Application = parts.System.Name,
             Regions = declared.Entities.Values.ToDictionary(name => name, declared.Durable.ContainsKey),
             Topics = [.. declared.Topics.Keys],
         };
-        GatewayPort.Of(system).Open = Accept;
+        parts.GatewayPort.Open = Accept;
     }
 
-    private void Begin(ExtendedActorSystem system)
+    private void Begin(HostParts parts)
     {
-        var actors = ActorRegistry.For(system).ToDictionary();
+        var actors = ActorRegistry.For(parts.System).ToDictionary();
         Regions = declared.Entities.ToDictionary(entity => entity.Value, entity => actors[entity.Key]);
         if (Cluster is { } cluster)
             _pollRemoval = AskRepeater.RemovalsOf(cluster);
         _isActive = true;
         Review();
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "gateway", DrainAsync);
+        CoordinatedShutdown.Get(parts.System).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "gateway", DrainAsync);
     }
 
     private ClientSession Accept(AssociationHandle connection)
     {
-        var session = new ClientSession(_system, this, connection);
+        var session = new ClientSession(_parts.System, this, connection, _parts.Calls, _parts.Credit, () => _parts.EntityWaits);
         lock (_lock)
         {
             Review();
@@ -93,7 +93,7 @@ internal sealed class GatewayFeature(ActorsBuilder declared) : NodeFeature
         lock (_lock)
         {
             _sessions.RemoveAll(session => session.IsClosed);
-            NodeCredit.Of(_system).Clients = _sessions.Count;
+            _parts.Credit.Clients = _sessions.Count;
             var offer = _offer with { IsServing = CanServe, Removals = _offer.Removals + (_pollRemoval() ? 1 : 0) };
             offer.ContractsAt = Contracts.RecordedAt;
             if (offer is { IsServing: true, ClusterId: "" } && Identity is { } identity)

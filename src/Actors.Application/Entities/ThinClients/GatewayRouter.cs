@@ -11,11 +11,11 @@ using Akka.Event;
 namespace Actors.ThinClients;
 
 /// <summary>Sends the calls of a client through the nodes that serve. The README says how they keep their order.</summary>
-internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
+/// <param name="mayCall">See <see cref="ContractFeature.MayCall"/>.</param>
+internal sealed class GatewayRouter(ExtendedActorSystem system, CallTable table, AskRepeater repeater, Func<long, bool> mayCall)
 {
     private readonly Lock _lock = new();
-    private readonly CallTable _table = CallTable.Of(system);
-    private readonly GatewayPool _pool = new(system.Name, NodePlan.Of(system).Find<ContractFeature>()!.MayCall);
+    private readonly GatewayPool _pool = new(system.Name, mayCall);
     private readonly Dictionary<(GatewayTarget, string), Lane> _lanes = [];
     private readonly Dictionary<long, Attempt> _attempts = [];
     private readonly TellLimit _tells = new(system.Settings.Config, Logging.GetLogger(system, typeof(EntityRef)));
@@ -23,9 +23,7 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
 
     public CallPayloads Payloads { get; } = new(system);
 
-    public CallTable Table => _table;
-
-    public static GatewayRouter Of(ActorSystem system) => system.WithExtension<GatewayRouter, Id>();
+    public CallTable Table => table;
 
     public void Start(ClientNode client) => _pool.Client = client;
 
@@ -110,7 +108,7 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
             }
         }
 
-        _table.Find(frame.Call, frame.IsForwarded)?.Tell(Payloads.ReadAnswer(frame), ActorRefs.NoSender);
+        table.Find(frame.Call, frame.IsForwarded)?.Tell(Payloads.ReadAnswer(frame), ActorRefs.NoSender);
     }
 
     /// <summary>For a call that has waited for credit. The caller has the lock.</summary>
@@ -125,7 +123,7 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
         lock (_lock)
         {
             if (_pool.Take(link, offer))
-                AskRepeater.Of(system).NoteRemoval();
+                repeater.NoteRemoval();
             _lanes.Values.ToList().ForEach(Release);
         }
     }
@@ -160,7 +158,7 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
         }
     }
 
-    private bool HasEnded(Attempt attempt) => _table.Find(attempt.Call.Number, isForwarded: false) is null;
+    private bool HasEnded(Attempt attempt) => table.Find(attempt.Call.Number, isForwarded: false) is null;
 
     private void Enter(Attempt attempt)
     {
@@ -331,10 +329,5 @@ internal sealed class GatewayRouter(ExtendedActorSystem system) : IExtension
         public int Open { get; set; }
 
         public bool IsReleasing { get; set; }
-    }
-
-    private sealed class Id : ExtensionIdProvider<GatewayRouter>
-    {
-        public override GatewayRouter CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }

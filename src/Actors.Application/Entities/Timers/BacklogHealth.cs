@@ -13,9 +13,9 @@ internal sealed class BacklogHealth(IReadOnlyCollection<HostedClass> entities) :
 
     public override IEnumerable<FeatureCheck> HealthChecks => [new("backlog", CheckAsync)];
 
-    private async Task<HealthCheckResult> CheckAsync(ActorSystem system, CancellationToken stop)
+    private async Task<HealthCheckResult> CheckAsync(HostParts parts, CancellationToken stop)
     {
-        var node = IHostedNode.Of(system).Node;
+        var node = parts.Host.Node;
         var replicas = await node.Replication.StatusAsync(Limit, stop).ConfigureAwait(false);
         List<string> troubles = [];
         foreach (var group in replicas.GroupBy(replica => replica.Group))
@@ -27,8 +27,9 @@ internal sealed class BacklogHealth(IReadOnlyCollection<HostedClass> entities) :
                 troubles.Add(UnhandledEffects.LineOfStateMachine(name));
         }
 
-        troubles.AddRange(await UnhandledEffects.OfEntitiesAsync(system, entities, stop).ConfigureAwait(false));
-        if (entities.Count > 0 && InboxGuard.Of(system).IsPaused)
+        if (entities.Count > 0)
+            troubles.AddRange(await UnhandledEffects.OfEntitiesAsync(parts.Entities, entities, stop).ConfigureAwait(false));
+        if (entities.Count > 0 && parts.Entities.Inboxes.IsPaused)
             troubles.Add(InboxFeature.PausedLine);
         return troubles.Count == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(string.Join("; ", troubles.Distinct()));
     }

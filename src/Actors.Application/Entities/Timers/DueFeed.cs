@@ -27,7 +27,7 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
     /// <summary>Runs a feed for each group, while this is the oldest member with the role.</summary>
     public static void Start(EntityHost host, DueKind kind, string name, DueWork work)
     {
-        new OldestMember(host.System, RoleOf(kind, name), jobs => jobs.Start($"find the journal of {name}", async stop =>
+        new OldestMember(host.System, host.Node.Jobs, RoleOf(kind, name), jobs => jobs.Start($"find the journal of {name}", async stop =>
         {
             var groups = await host.Journal.Settled.WaitAsync(stop).ConfigureAwait(false);
             foreach (var journal in groups.Unchecked)
@@ -71,7 +71,7 @@ internal sealed class DueFeed(EntityJournal journal, byte[] list, DueWork work)
                 _oldBacklogEnd = DueList.CursorAfter(await journal.Events.PresentAsync().ConfigureAwait(false));
             foreach (var entity in page.Items)
             {
-                if (!await running.HasPlaceWithinAsync(MaxLag - Stopwatch.GetElapsedTime(since)).ConfigureAwait(false))
+                if (!await running.WaitForPlaceAsync(MaxLag - Stopwatch.GetElapsedTime(since)).ConfigureAwait(false))
                     return false;
                 stop.ThrowIfCancellationRequested();
                 running.Add(work(journal, entity.Id, stop), stop);

@@ -28,20 +28,15 @@ internal sealed class DueWindow(int places)
 
     public bool HasPlace() => _running.Count < places || FreePlaces();
 
-    public async ValueTask WaitForPlaceAsync()
-    {
-        while (!HasPlace())
-            await Task.WhenAny(_running.Select(work => work.Leaves)).ConfigureAwait(false);
-    }
-
-    public async ValueTask<bool> HasPlaceWithinAsync(TimeSpan limit)
+    /// <summary>False when the limit has passed first. Without one, it waits for good.</summary>
+    public async ValueTask<bool> WaitForPlaceAsync(TimeSpan? limit = null)
     {
         for (var since = Stopwatch.GetTimestamp(); !HasPlace();)
         {
             var left = limit - Stopwatch.GetElapsedTime(since);
             if (left < TimeSpan.FromMilliseconds(1))        // a shorter timer would not wait
                 return false;
-            Task anyLeaves = Task.WhenAny(_running.Select(work => work.Leaves)).WaitAsync(left);
+            Task anyLeaves = Task.WhenAny(_running.Select(work => work.Leaves)).WaitAsync(left ?? Timeout.InfiniteTimeSpan);
             await anyLeaves.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

@@ -18,11 +18,11 @@ internal sealed class InboxFeature : NodeFeature
 
     public override void Configure(AkkaConfigurationBuilder akka) => NodeRole.Add(akka, ErasureRoles.Known);
 
-    private static void Start(ExtendedActorSystem system)
+    private static void Start(HostParts parts)
     {
-        var guard = InboxGuard.Of(system);
-        guard.Start();
+        var guard = parts.Entities.Inboxes;
+        guard.Start(parts.Lifecycle);
         if (guard.IsPaused)
-            system.Log.Warning("{0}", PausedLine);
+            parts.System.Log.Warning("{0}", PausedLine);
     }
 }

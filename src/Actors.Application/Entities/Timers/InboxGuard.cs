@@ -16,13 +16,12 @@ internal sealed record MarkedRun(EntityJournal Journal, ParcelMark Mark)
 
 /// <summary>Protects a process from a parcel that kills it. Suspects run one at a time, so a death leaves a mark on only one.</summary>
 /// <remarks>An entity does not wait here, because the running handler may ask it. It is woken to try again.</remarks>
-internal sealed class InboxGuard(ExtendedActorSystem system) : IExtension
+internal sealed class InboxGuard(ExtendedActorSystem system, UncleanStops uncleanStops)
 {
     public const string PauseSetting = $"actors.{PauseKey}";
 
     private const string PauseKey = "pause-inboxes";
 
-    private readonly UncleanStops _uncleanStops = new(system);
     private readonly Lock _lock = new();
     private readonly Queue<IActorRef> _line = [];
     private readonly HashSet<IActorRef> _inLine = [];
@@ -35,20 +34,18 @@ internal sealed class InboxGuard(ExtendedActorSystem system) : IExtension
     /// <summary>See <see cref="ParcelMark.Process"/>.</summary>
     public long Process => Akka.Cluster.Cluster.Get(system).SelfUniqueAddress.Uid;
 
-    public static InboxGuard Of(ActorSystem system) => system.WithExtension<InboxGuard, Id>();
-
     /// <exception cref="ConfigurationException">The setting is neither on nor off.</exception>
     public static bool IsPausedIn(Config config) =>
         config.HasPath(PauseSetting) && SettingsBlock.Of(config, "actors").Switch(PauseKey, otherwise: false);
 
-    public void Start()
+    public void Start(NodeLifecycle lifecycle)
     {
-        _uncleanStops.Subscribe();
-        NodeLifecycle.Of(system).OnStop(NodeStage.Application, "unmark-parcel", StopAsync);
+        uncleanStops.Subscribe();
+        lifecycle.OnStop(NodeStage.Application, "unmark-parcel", StopAsync);
     }
 
     /// <summary>True when a process may have died in the handler of this parcel.</summary>
-    public bool IsSuspect(InboxItem item) => _uncleanStops.MayHaveHappenedAfter(item.Row.Time);
+    public bool IsSuspect(InboxItem item) => uncleanStops.MayHaveHappenedAfter(item.Row.Time);
 
     /// <summary>False while another suspect runs. The entity then gets a <see cref="WakeEntity"/> later.</summary>
     public bool TryEnter(MarkedRun run, IActorRef entity)
@@ -93,10 +90,5 @@ internal sealed class InboxGuard(ExtendedActorSystem system) : IExtension
 
         if (running is not null)
             await running.UnmarkAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private sealed class Id : ExtensionIdProvider<InboxGuard>
-    {
-        public override InboxGuard CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }

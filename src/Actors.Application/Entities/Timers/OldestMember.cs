@@ -8,10 +8,9 @@ namespace Actors.EntityRuntime;
 
 /// <summary>Runs jobs while this is the oldest member with a role. It has no mailbox, and runs in Akka's publisher.</summary>
 /// <remarks>Two members may run them for a moment. Unlike a singleton, it needs no hand-over.</remarks>
-internal sealed class OldestMember(ExtendedActorSystem system, string role, Action<Jobs> start) : MinimalActorRef
+internal sealed class OldestMember(ExtendedActorSystem system, Jobs jobs, string role, Action<Jobs> start) : MinimalActorRef
 {
     private readonly Cluster _cluster = Cluster.Get(system);
-    private readonly Jobs _jobs = PersistenceGroups.Of(system).Jobs;
     private readonly HashSet<Member> _up = [];
     private Jobs? _running;
 
@@ -43,7 +42,7 @@ internal sealed class OldestMember(ExtendedActorSystem system, string role, Acti
         }
         else if (_running is null)
         {
-            _running = _jobs.Part();
+            _running = jobs.Part();
             start(_running);
         }
     }

@@ -7,7 +7,7 @@ namespace Actors.EntityRuntime;
 
 /// <summary>Knows when a member may last have stopped uncleanly. It has no mailbox, and runs in Akka's publisher.</summary>
 /// <remarks>A wrong guess costs marks, or one more death. A late clock corrects itself, because each start is later.</remarks>
-internal sealed class UncleanStops(ExtendedActorSystem system) : MinimalActorRef
+internal sealed class UncleanStops(ExtendedActorSystem system, FastFailover? failover) : MinimalActorRef
 {
     private readonly long _startedAt = Now;
     private long _downedAt;
@@ -19,7 +19,7 @@ internal sealed class UncleanStops(ExtendedActorSystem system) : MinimalActorRef
     private static long Now => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
     /// <summary>Only the roster of fast failover remembers how the processes before this one have ended.</summary>
-    private bool WasLastStopOrderly => NodePlan.Of(system).Has<FailoverFeature>() && FastFailover.Of(system).WasLastStopOrderly;
+    private bool WasLastStopOrderly => failover is { WasLastStopOrderly: true };
 
     public void Subscribe() => Cluster.Get(system)
         .Subscribe(this, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberDowned), typeof(ClusterEvent.MemberRemoved));

@@ -6,7 +6,7 @@ namespace Actors.Hosting.Http.Recording;
 
 /// <summary>Gets the recordings of other nodes by Akka.Remote. Over HTTP, a node would need their URLs and a login.</summary>
 /// <remarks>A request is a second since 1970, and an answer is compressed JSON. Nothing is asked while no page is open.</remarks>
-internal sealed class RecordingExchange(ActorSystem system, RecordingEndpoint own)
+internal sealed class RecordingExchange(ActorSystem system, Lazy<HostedDiskNode> host, RecordingEndpoint own)
 {
     private const string ActorName = "replication-recording";
 
@@ -28,7 +28,7 @@ internal sealed class RecordingExchange(ActorSystem system, RecordingEndpoint ow
     /// <summary>What a node has recorded after a second. Null when it does not answer.</summary>
     public async Task<NodeRecording?> AskAsync(NodeId node, long after)
     {
-        var path = ReplicationExtension.Of(system).Peers.Replica(node, default).Path.Root / "user" / ActorName;
+        var path = host.Value.Peers.Replica(node, default).Path.Root / "user" / ActorName;
         if (!path.Address.HasGlobalScope)
             return null;        // the address of the node is not known yet
         try

@@ -25,17 +25,17 @@ internal sealed class HttpApiFeature(int? port, string? host, ReplicationApiOpti
 
     /// <summary>Checks the settings and begins to record, before the replicas start.</summary>
     /// <exception cref="ConfigurationException">A setting is wrong, or the port is in use.</exception>
-    private void Build(ActorSystem system)
+    private void Build(HostParts parts)
     {
-        var plan = NodePlan.Of(system);
+        var plan = parts.Plan;
         if (plan is not { Platform.HasSockets: true, Settings: { } settings })
             return;
         if (plan.Find<HttpApiFeature>() != this)
             throw new ConfigurationException("WithReplicationApi is called twice: a node has one server of its own");
         var address = AddressOf(settings);
-        var application = DependencyResolver.For(system).Resolver;
+        var application = DependencyResolver.For(parts.System).Resolver;
         options.TokensFile ??= application.GetService<IOptions<ReplicationApiOptions>>()?.Value.TokensFile;     // no open door beside it
-        var node = NodeInfo.Of(settings, NodeInfo.UrlOf(system, settings.Tls is null ? "http" : "https", address), options);
+        var node = NodeInfo.Of(settings, NodeInfo.UrlOf(parts.System, settings.Tls is null ? "http" : "https", address), options);
         node = node with { IsOnlyForMonitoring = IsImplicit && IsUnprotectedProduction(plan, application.GetService<IHostEnvironment>()) };
         var isSecured = settings.Tls is not null && (node.Token.Length > 0 || File.Exists(node.Access.TokensIn(node.TlsFolder)));
         Listening.RequireAllowed("the host of WithReplicationApi", address.Host, address.Host, isSecured || settings.Insecure);
@@ -50,16 +50,16 @@ internal sealed class HttpApiFeature(int? port, string? host, ReplicationApiOpti
         builder.Logging.SetMinimumLevel(LogLevel.Trace).AddFilter("Microsoft", LogLevel.Warning)
             .AddProvider(new ApplicationLog(application.GetService<ILoggerFactory>()));
         builder.Services.AddSingleton<IHostLifetime, NoSignals>().Configure<HostOptions>(own => own.ShutdownTimeout = StopLimit);
-        builder.Services.AddSingleton(system).AddNodeServices().AddHealthChecks()
-            .AddAsyncCheck("ready", () => ReplicationHealth.Ready(system), ["replication", "ready"])
-            .AddAsyncCheck("live", () => ReplicationHealth.Live(system), ["replication", "live"]);
+        builder.Services.AddSingleton<ActorSystem>(parts.System).AddNodeServices().AddHealthChecks()
+            .AddAsyncCheck("ready", () => parts.Health.ReadyAsync(), ["replication", "ready"])
+            .AddAsyncCheck("live", () => parts.Health.LiveAsync(), ["replication", "live"]);
         builder.AddHttpApi(node, address.EndPoint, settings.Tls);
         if (settings.Faults is not null)
             UpCluster.AddTo(builder.Services, node, settings.Faults);
         var app = _app = builder.Build();
         var stop = new Lazy<Task>(() => StopAsync(app));
-        NodeLifecycle.Of(system).OnStop(NodeStage.Serving, "replication-api", () => stop.Value);
-        system.RegisterOnTermination(() => stop.Value.Wait(2 * StopLimit));       // a system may end without its phases
+        parts.Lifecycle.OnStop(NodeStage.Serving, "replication-api", () => stop.Value);
+        parts.System.RegisterOnTermination(() => stop.Value.Wait(2 * StopLimit));       // a parts.System may end without its phases
         HttpApi.Prepare(app.Services);
         app.UseHttpApi();
         if (!isSecured && !address.IsLoopback && address != settings.Http)
@@ -73,9 +73,9 @@ internal sealed class HttpApiFeature(int? port, string? host, ReplicationApiOpti
         return !isForDevelopers && !plan.Settings!.Insecure;
     }
 
-    private async Task StartAsync(ActorSystem system)
+    private async Task StartAsync(HostParts parts)
     {
-        var replication = ReplicationExtension.Of(system);      // refuses a node without a disk
+        var replication = parts.Disk;      // refuses a node without a disk
         if (_app is null)
             return;
         _app.Services.GetRequiredService<RecordingExchange>().Start();

@@ -25,6 +25,8 @@ internal sealed class MappedApi(IServiceProvider services, IOptions<ReplicationA
 
     private string? _prefix;
 
+    private HostedDiskNode Host => services.GetRequiredService<Lazy<HostedDiskNode>>().Value;
+
     public IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string prefix) =>
         new ApiMount(prefix, services) { MayBeOpen = options.Value.AllowUnauthenticated }.Map(endpoints, ownsPrefix: false);
 
@@ -32,7 +34,7 @@ internal sealed class MappedApi(IServiceProvider services, IOptions<ReplicationA
     public NodeInfo Describe()
     {
         var system = services.GetRequiredService<ActorSystem>();
-        var settings = NodePlan.Of(system).Settings ?? ReplicationExtension.Of(system).Settings;        // which says what is missing
+        var settings = services.GetRequiredService<NodePlan>().Settings ?? Host.Settings;        // which says what is missing
         return NodeInfo.Of(settings, $"http://{NodeInfo.HostOf(system)}", options.Value);
     }
 
@@ -71,7 +73,7 @@ internal sealed class MappedApi(IServiceProvider services, IOptions<ReplicationA
             return Task.CompletedTask;
         services.GetRequiredService<RecordingExchange>().Start();
         var system = services.GetRequiredService<ActorSystem>();
-        var (node, replication) = (services.GetRequiredService<NodeInfo>(), ReplicationExtension.Of(system));
+        var (node, replication) = (services.GetRequiredService<NodeInfo>(), Host);
         if (replication.HttpUrl.Length == 0)        // a port of WithReplicationApi comes first
             replication.HttpUrl = options.Value.Url is null ? ListeningUrl(system) : node.Http;
         if (replication.HttpUrl.Length > 0)

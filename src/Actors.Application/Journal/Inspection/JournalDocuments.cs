@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Unicode;
-using Actors.Hosting.Journals;
+using Actors.Persistence;
 
 namespace Actors.Hosting.Http;
 

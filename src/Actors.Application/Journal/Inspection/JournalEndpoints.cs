@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
-using Actors.Hosting.Journals;
+using Actors.Persistence;
+using Actors.Persistence.Import;
 using Akka.Actor;
 using Microsoft.AspNetCore.Http;
 using static Actors.Hosting.Http.ApiContent;
@@ -52,21 +53,18 @@ internal static class JournalEndpoints
 
     private static async Task DiscardAsync(ApiRequest request)
     {
-        var system = request.Get<ActorSystem>();
         var query = new Query(request.Context, "events");
         long? confirmed = query.Has("events") ? query.Number("events", 0, long.MaxValue, 0) : null;
-        var journal = IJournalFeature.Of(system);
-        var running = journal?.DiscardImport(system, request.GroupName, confirmed) ?? throw new ProblemException(Problem.NoSuchGroup(
+        var running = request.Get<SqlImports>().Discard(request.GroupName, confirmed) ?? throw new ProblemException(Problem.NoSuchGroup(
             $"this node has no journal '{request.GroupName}': ask a node of the application, or use 'actors group delete' on plain nodes"));
         await request.Context.AnswerAsync(await running);
     }
 
     private static async Task VerifyAsync(ApiRequest request)
     {
-        var (context, system) = (request.Context, request.Get<ActorSystem>());
+        var context = request.Context;
         _ = new Query(context);
-        var journal = IJournalFeature.Of(system);
-        var running = journal?.VerifyImport(system, request.GroupName, context.RequestAborted) ?? throw new ProblemException(
+        var running = request.Get<SqlImports>().Find(request.GroupName)?.VerifyAsync(context.RequestAborted) ?? throw new ProblemException(
             Problem.NoSuchGroup($"this node has no import into '{request.GroupName}': ask a node that calls ImportFromSql"));
         await context.AnswerAsync(await running);
     }
@@ -74,7 +72,7 @@ internal static class JournalEndpoints
     private static Task ListAsync(ApiRequest request)
     {
         _ = new Query(request.Context);
-        var journals = IJournalFeature.ViewsOf(request.Get<ActorSystem>());
+        var journals = request.Get<JournalViews>().All();
         return request.Context.AnswerAsync(
             new JournalList([.. journals.Select(view => new JournalEntry(view.Groups[0], view.Groups, view.Plugins))]));
     }
@@ -124,9 +122,9 @@ internal static class JournalEndpoints
         await context.AnswerAsync(new MarkList(marks ?? throw NoSuchRecord(RecordKind.Event, id, number)));
     }
 
-    private static IJournalView ViewOf(ApiRequest request)
+    private static JournalView ViewOf(ApiRequest request)
     {
-        var journals = IJournalFeature.ViewsOf(request.Get<ActorSystem>());
+        var journals = request.Get<JournalViews>().All();
         var known = journals.Count == 0
             ? "only a node in an application has one"
             : $"there are {string.Join(", ", journals.Select(view => view.Groups[0]))}";

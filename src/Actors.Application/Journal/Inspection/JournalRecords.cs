@@ -1,39 +1,6 @@
 using Actors.Replication.Operations;
 
-namespace Actors.Hosting.Journals;
-
-/// <summary>An operator's view of one journal of persistent actors. It shows stored bytes, and loads no type of the application.</summary>
-/// <remarks>
-/// Actors.Persistence implements it and the HTTP API uses it, so that neither package needs the other.
-/// Each call throws <see cref="OperationFailedException"/> when a group refuses it or does not answer.
-/// </remarks>
-internal interface IJournalView
-{
-    /// <summary>The names of the journal's groups. The first one names the journal.</summary>
-    IReadOnlyList<string> Groups { get; }
-
-    /// <summary>The ids of the journal plugins and snapshot stores that keep their data here.</summary>
-    IReadOnlyList<string> Plugins { get; }
-
-    /// <summary>The persistence ids with a prefix that come after an id, in the order of their UTF-8 bytes.</summary>
-    Task<IdPage> IdsAsync(string prefix, string after, int limit, bool onlyWithSkipped, CancellationToken cancellation);
-
-    /// <summary>The events or snapshots of an id from a sequence number on. Skipped events are among them.</summary>
-    Task<RecordPage> RecordsAsync(RecordKind kind, string id, long from, int limit, CancellationToken cancellation);
-
-    /// <summary>The payload of an event or snapshot of any size; null when there is no such record.</summary>
-    Task<PayloadParts?> PayloadAsync(RecordKind kind, string id, long number, CancellationToken cancellation);
-
-    /// <summary>Marks an event as skipped, or takes that back. Returns its marks; null when there is no such event.</summary>
-    Task<IReadOnlyList<SkipMark>?> MarkAsync(
-        string id, long number, bool isSkipped, string by, string reason, CancellationToken cancellation);
-
-    /// <summary>The projections that read the journal, each once for each group.</summary>
-    Task<IReadOnlyList<EventHolder>> HoldersAsync();
-
-    /// <summary>Removes the deleted events that are kept for a projection. It then says that it has missed them.</summary>
-    Task DropKeptEventsAsync(string projection);
-}
+namespace Actors.Persistence;
 
 /// <summary>A projection, and the deleted events that a group of a journal keeps for it.</summary>
 /// <param name="Bytes">Several projections may hold the same bytes.</param>

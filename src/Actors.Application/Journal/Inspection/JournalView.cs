@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Actors.Clustering;
 using Actors.Hosting;
-using Actors.Hosting.Journals;
 using Actors.Membership;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
@@ -14,8 +13,9 @@ using Akka.Configuration;
 
 namespace Actors.Persistence;
 
-/// <summary>Shows operators the records of one journal, over all its groups.</summary>
-internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> plugins) : IJournalView
+/// <summary>Shows operators the records of one journal, over all its groups. It loads no type of the application.</summary>
+/// <remarks>Each call throws <see cref="OperationFailedException"/> when a group refuses it or does not answer.</remarks>
+internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> plugins)
 {
     /// <summary>A page ends when this many bytes were read for it.</summary>
     private const int PageBytes = 1 << 20;
@@ -23,41 +23,13 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
     /// <summary>Content with more parts has a payload that is too large for a page.</summary>
     private const int MaxListedParts = (JournalLimits.MaxListedPayloadBytes / Uploads.PartBytes) + 1;
 
-    /// <summary>How long a request waits for a group. A person waits for the answer, and an election takes less.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-
+    /// <summary>The names of the journal's groups. The first one names the journal.</summary>
     public IReadOnlyList<string> Groups => groups.Names;
 
+    /// <summary>The ids of the journal plugins and snapshot stores that keep their data here.</summary>
     public IReadOnlyList<string> Plugins => plugins;
 
-    /// <summary>The journals of the plugins, and then the restored copies that no plugin uses.</summary>
-    public static IReadOnlyList<IJournalView> AllOf(ActorSystem system)
-    {
-        var (node, used) = (IHostedNode.Of(system).Node, OfPlugins(system));
-        var copies = node.Replication.Groups.Where(IsCopy).OrderBy(id => id.Value.Length).ThenBy(id => id).ToList();
-        return [.. used, .. copies.GroupBy(FirstOf, ClientOf).Select(copy => new JournalView(new JournalGroups([.. copy], "groups"), []))];
-
-        bool IsCopy(GroupId id) => (node as DiskNode)?.Catalog?.Find(id.Value, isKeyspace: false) is not null
-            && node.DescriptorOf(id) is { Kind: GroupKind.Journal } && !used.Exists(view => view.Groups.Contains(id.Value));
-
-        // The name of a first group may end in a number too, such as a date.
-        GroupId FirstOf(GroupId id) => copies.FirstOrDefault(first => first.Value == node.DescriptorOf(id)?.Owner, id);
-
-        JournalClient ClientOf(GroupId id) => new(node.Connect(id), TimeProvider.System, Patience);
-    }
-
-    // Plugin ids that share their groups are one journal.
-    private static List<JournalView> OfPlugins(ActorSystem system) =>
-    [
-        .. from plugin in PersistenceGroups.Of(system).Plugins
-           let known = plugin.Value.Known
-           where known is not null
-           orderby plugin.Key
-           group (Id: plugin.Key, Groups: known) by known.Names[0] into journal
-           orderby journal.Key
-           select new JournalView(journal.First().Groups.Within(Patience), [.. journal.Select(plugin => plugin.Id)]),
-    ];
-
+    /// <summary>The persistence ids with a prefix that come after an id, in the order of their UTF-8 bytes.</summary>
     public async Task<IdPage> IdsAsync(string prefix, string after, int limit, bool onlyWithSkipped, CancellationToken cancellation)
     {
         var pages = await Task.WhenAll(Enumerable.Range(0, groups.Count).Select(async group =>
@@ -73,6 +45,7 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
         return new IdPage(all[..Math.Min(complete, limit)], ends.Count > 0 || all.Count > limit);
     }
 
+    /// <summary>The projections that read the journal, each once for each group.</summary>
     public async Task<IReadOnlyList<EventHolder>> HoldersAsync()
     {
         var lists = await Task.WhenAll(Enumerable.Range(0, groups.Count).Select(async group =>
@@ -83,6 +56,7 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
         return [.. lists.SelectMany(list => list)];
     }
 
+    /// <summary>Removes the deleted events that are kept for a projection. It then says that it has missed them.</summary>
     public async Task DropKeptEventsAsync(string projection)
     {
         for (var group = 0; group < groups.Count; group++)
@@ -92,6 +66,7 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
         }
     }
 
+    /// <summary>The events or snapshots of an id from a sequence number on. Skipped events are among them.</summary>
     public async Task<RecordPage> RecordsAsync(RecordKind kind, string id, long from, int limit, CancellationToken cancellation)
     {
         var journal = await ReaderAsync(groups.IndexOf(id)).ConfigureAwait(false);
@@ -110,6 +85,7 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
         return new RecordPage(records, next);
     }
 
+    /// <summary>The payload of an event or snapshot of any size; null when there is no such record.</summary>
     public async Task<PayloadParts?> PayloadAsync(RecordKind kind, string id, long number, CancellationToken cancellation)
     {
         var journal = await ReaderAsync(groups.IndexOf(id)).ConfigureAwait(false);
@@ -133,6 +109,7 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
         }
     }
 
+    /// <summary>Marks an event as skipped, or takes that back. Returns its marks; null when there is no such event.</summary>
     public async Task<IReadOnlyList<SkipMark>?> MarkAsync(
         string id, long number, bool isSkipped, string by, string reason, CancellationToken cancellation)
     {

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Actors.Hosting.Journals;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Wire;

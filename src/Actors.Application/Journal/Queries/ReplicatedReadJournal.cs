@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Actors.Hosting;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
@@ -30,12 +31,12 @@ public sealed class ReplicatedReadJournal
     private readonly EventDecoder _decoder;
     private readonly OpenQueries _open;
 
-    internal ReplicatedReadJournal(ExtendedActorSystem system, Config config)
+    internal ReplicatedReadJournal(PersistenceGroups journals, JournalCodecs codecs, Config config)
     {
         var plugin = config.GetString("write-plugin");
-        _node = PersistenceGroups.Of(system);
+        _node = journals;
         _data = _node.DataOf(plugin);
-        _decoder = new EventDecoder(system, plugin);
+        _decoder = codecs.DecoderOf(plugin);
         _open = new OpenQueries(_node.Jobs);
     }
 
@@ -234,5 +235,9 @@ public sealed class ReplicatedReadJournal
 public sealed class ReplicatedReadJournalProvider(ExtendedActorSystem system, Config config) : IReadJournalProvider
 {
     /// <inheritdoc/>
-    public IReadJournal GetReadJournal() => new ReplicatedReadJournal(system, config);
+    public IReadJournal GetReadJournal()
+    {
+        var parts = HostParts.Of(system);
+        return new ReplicatedReadJournal(parts.Journals, parts.Codecs, config);
+    }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Actors.Hosting;
 using Akka.Actor;
 using Akka.Persistence;
 
@@ -17,7 +18,7 @@ internal sealed class PluginClient(ActorSystem system, JournalPlugins plugins, C
 
     // The replicated journal accepts a gap in the numbers only after a command of its own.
     private readonly PluginData? _replicated = system.Settings.Config.GetConfig(plugins.Journal) is var config && Type.GetType(config.GetString("class")) == typeof(ReplicatedJournal)
-        ? PersistenceGroups.Of(system).DataOf(plugins.Journal)
+        ? HostParts.Of(system).Journals.DataOf(plugins.Journal)
         : null;
 
     public async Task<(IReadOnlyList<IPersistentRepresentation> Events, long Highest)> ReplayAsync(string id, long from, long to, long max)

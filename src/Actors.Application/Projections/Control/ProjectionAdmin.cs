@@ -1,6 +1,6 @@
 using System.Text;
 using Actors.Hosting.Configuration;
-using Actors.Hosting.Journals;
+using Actors.Persistence;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Timing;

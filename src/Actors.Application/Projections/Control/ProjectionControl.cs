@@ -8,12 +8,12 @@ namespace Actors.Hosting.Projections;
 
 /// <summary>Gives each slice of each projection to one node, and keeps the orders of operators.</summary>
 /// <remarks>Time decides only when a slice moves. That each event counts once is the job of the fence in the target.</remarks>
-[StateMachineName("Actors.Hosting.Projections.ProjectionControl")]
+[StateMachineName(ProjectionRoster.ControlMachine)]
 internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlReply>, IStateMachine, IAnswers<Poll, PollAnswer>
 {
     public const int MaxSlices = 16;
 
-    public static readonly GroupId Group = new("projections");
+    public static readonly GroupId Group = ProjectionRoster.ControlGroup;
     public static readonly TimeSpan BeatInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>A node without a beat or a poll for this time loses its slices.</summary>

@@ -9,17 +9,18 @@ using Akka.Cluster;
 namespace Actors.Persistence.Projections;
 
 /// <summary>Keeps a projection from skipping an unreadable event that the program of another member could read.</summary>
-internal static class SkipGuard
+/// <param name="programs">Null without Akka.Cluster.</param>
+/// <param name="joinsByAddress">See <see cref="NodePlan.JoinsByAddress"/>.</param>
+internal sealed class SkipGuard(ActorSystem system, MemberPrograms? programs, bool joinsByAddress)
 {
     /// <summary>Why the event must wait; null when it may be skipped.</summary>
     /// <param name="typeName">See <see cref="PendingEvent.TypeName"/>.</param>
-    public static string? Obstacle(ActorSystem system, string? typeName)
+    public string? Obstacle(string? typeName)
     {
-        if (!MemberMonitor.IsMember(system) || StaysAlone(system))
+        if (programs is null || StaysAlone())
             return null;
         if (Cluster.Get(system).SelfMember.Status is not (MemberStatus.Up or MemberStatus.WeaklyUp))
             return "this member is not up, and so does not know the others";
-        var programs = MemberPrograms.Of(system);
         return Obstacle(programs.Own, programs.Peers(), typeName);
     }
 
@@ -34,10 +35,10 @@ internal static class SkipGuard
     }
 
     /// <summary>A process may have Akka.Cluster without ever joining a cluster. It has no members to wait for.</summary>
-    private static bool StaysAlone(ActorSystem system)
+    private bool StaysAlone()
     {
         var (cluster, config) = (Cluster.Get(system), system.Settings.Config);
-        var joinsBySeeds = !cluster.Settings.SeedNodes.IsEmpty || NodePlan.Of(system).JoinsByAddress;
+        var joinsBySeeds = !cluster.Settings.SeedNodes.IsEmpty || joinsByAddress;
         var willJoin = joinsBySeeds || ClusterJoin.HasBootstrap(config);
         return cluster.State.Members.IsEmpty && !willJoin;
     }

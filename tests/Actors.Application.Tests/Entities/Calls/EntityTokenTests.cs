@@ -1,6 +1,7 @@
 using System.Runtime.Serialization;
 using System.Text;
 using Actors.EntityRuntime;
+using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
@@ -28,7 +29,7 @@ public sealed class EntityTokenTests : NotebookTest
 
         Assert.Equal(200, await Book().Ask(new Pay(100), "newer first"));
         var repeated = await SendAsync(AttemptOf(FirstRelease, "newer first"));
-        Assert.Equal(200L, EntityHost.Of(App.System).Messages.Read(repeated.Payload));
+        Assert.Equal(200L, HostParts.Of(App.System).Entities.Messages.Read(repeated.Payload));
         Assert.Equal(200, await Book().Ask(new Pay(0)));
     }
 
@@ -101,7 +102,7 @@ public sealed class EntityTokenTests : NotebookTest
             app.RequireNames = false;
             app.ConfigureNamedTypes(names => names.ReadOnly = true);
         });
-        var oldForm = EntityHost.Of(App.System).Messages.Write(new Pay(100));
+        var oldForm = HostParts.Of(App.System).Entities.Messages.Write(new Pay(100));
         await Book().Ask(new Pay(100), "order");
 
         await StartAsync<Till>();

@@ -1,4 +1,5 @@
 using Actors.EntityRuntime;
+using Actors.Hosting;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -92,7 +93,7 @@ public sealed class HandlerAskTests : NotebookTest
     public async Task A_request_that_has_only_asked_stores_a_receipt_and_does_not_run_again()
     {
         await StartShopAsync();
-        var payload = EntityHost.Of(App.System).Messages.Write(new Order("request", Runs: [[5]], IsStamped: true));
+        var payload = HostParts.Of(App.System).Entities.Messages.Write(new Order("request", Runs: [[5]], IsStamped: true));
         var first = new EntityRequest { Id = RequestId.New(), Payload = payload };
         var region = App.Get<Entities<Shop>>().Region;
 
@@ -118,7 +119,7 @@ public sealed class HandlerAskTests : NotebookTest
 
         Task DebitAsync(long cents, string request, bool hasAlias)
         {
-            var ask = new EntityRequest { Payload = EntityHost.Of(App.System).Messages.Write(new Debit(cents)) };
+            var ask = new EntityRequest { Payload = HostParts.Of(App.System).Entities.Messages.Write(new Debit(cents)) };
             new AskTokens(request, default).Assign(ask, "till");
             var sent = EntityRequest.Decode((hasAlias ? ask : ask with { Alias = null }).Encode());
             return App.Get<Entities<Till>>().Region.Ask<EntityAnswer>(new ShardingEnvelope("ann", sent));

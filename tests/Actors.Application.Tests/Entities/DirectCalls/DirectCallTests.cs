@@ -39,7 +39,7 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
     public async Task Messages_keep_their_order_from_a_closed_port_to_a_connection()
     {
         await StartAsync();
-        var port = SharedPort.Of(_host.System);
+        var port = HostParts.Of(_host.System).SharedPort;
         var accept = port.Accept;
         await ClosePortAsync();
 
@@ -96,7 +96,7 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
         await FailsAsync("_hidden", Tallies[_far].Ask(new Try("lossy")));
 
         Assert.Equal(2, await Tallies[_far].Ask(new Counted(2, Padding: new string('x', 127_000))));
-        Assert.Equal(0, CallTable.Of(_caller.System).Count);
+        Assert.Equal(0, HostParts.Of(_caller.System).Calls.Count);
 
         static async Task FailsAsync(string reason, Task call) =>
             Assert.Contains(reason, (await Assert.ThrowsAsync<SerializationException>(() => call)).Message);
@@ -246,7 +246,7 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
         _caller = await _cluster.StartClientAsync(OnNodes);
         _far = $"{Guid.NewGuid()}";
         await ConnectAsync();
-        var stranger = await SharedPort.Of(_caller.System).Transport!.Associate(_host.Cluster.SelfAddress);
+        var stranger = await HostParts.Of(_caller.System).SharedPort.Transport!.Associate(_host.Cluster.SelfAddress);
         var answer = new FirstEvent();
         stranger.ReadHandlerSource.SetResult(answer);
 
@@ -261,7 +261,8 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
     public async Task The_outlet_is_not_installed_in_a_remoting_without_its_field()
     {
         var app = await _cluster.StartNodeAsync(_ => { });
-        var node = new CallNode(app.System, transport: null);
+        var parts = HostParts.Of(app.System);
+        var node = new CallNode(app.System, transport: null, parts.Calls, parts.Credit);
 
         Assert.False(new CallOutlet(node, new CallPeers(node), new HashSet<string>()).TryInstall(remoting: new object()));
     }
@@ -276,7 +277,7 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
     }
 
     private static CallPeer? PeerOf(DiaryApp app, DiaryApp other) =>
-        NodePlan.Of(app.System).Find<DirectCallsFeature>()!.Peers!.Find(other.Cluster.SelfAddress);
+        HostParts.Of(app.System).Plan.Find<DirectCallsFeature>()!.Peers!.Find(other.Cluster.SelfAddress);
 
     private async Task StartAsync(bool isDirect = true, string hocon = "")
     {
@@ -296,7 +297,7 @@ public sealed class DirectCallTests : IAsyncLifetime, IAsyncDisposable
 
     private Task ClosePortAsync()
     {
-        SharedPort.Of(_host.System).Accept = null;
+        HostParts.Of(_host.System).SharedPort.Accept = null;
         PeerOf(_host, _caller)!.Incoming!.Dispose();
         return Eventually.TrueAsync("the connection is closed", () => !Route.IsDirect);
     }

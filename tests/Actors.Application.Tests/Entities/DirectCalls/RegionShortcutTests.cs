@@ -86,8 +86,8 @@ public sealed class RegionShortcutTests(ITestOutputHelper output) : IAsyncLifeti
 
     private static bool TrySend(DiaryApp app)
     {
-        var request = new EntityRequest { Id = RequestId.New(), Payload = EntityHost.Of(app.System).Messages.Write(new Script()) };
-        var shortcut = NodePlan.Of(app.System).Find<DirectCallsFeature>()!.Shortcuts[app.Get<Entities<Notebook>>().Region.Path.Name];
+        var request = new EntityRequest { Id = RequestId.New(), Payload = HostParts.Of(app.System).Entities.Messages.Write(new Script()) };
+        var shortcut = HostParts.Of(app.System).Plan.Find<DirectCallsFeature>()!.Shortcuts[app.Get<Entities<Notebook>>().Region.Path.Name];
         return shortcut.TrySend(new ShardingEnvelope("ann", request), ActorRefs.Nobody, mayLeave: true);
     }
 

@@ -1,5 +1,6 @@
 using Actors.EntityRuntime;
 using Actors.Flow;
+using Actors.Hosting;
 using Akka.Actor;
 
 namespace Actors.Application.Tests.Flow;
@@ -72,7 +73,7 @@ public sealed class NodeOverloadTests : IDisposable
     public async Task A_repeated_call_fails_as_not_applied_only_when_an_overload_has_refused_each_attempt()
     {
         var attempts = new Attempts();
-        var call = new OpenCall<string>(CallTable.Of(_system)) { Recipient = attempts, Request = "pay", Repeats = true };
+        var call = new OpenCall<string>(HostParts.Of(_system).Calls) { Recipient = attempts, Request = "pay", Repeats = true };
         var reply = call.RunAsync(DiaryApp.Patience, CancellationToken.None);
         await Eventually.TrueAsync("the call is repeated", () => attempts.Count > 1);
 

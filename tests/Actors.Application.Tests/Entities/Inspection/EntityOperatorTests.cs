@@ -1,5 +1,5 @@
 using System.Net;
-using Actors.Hosting.Journals;
+using Actors.Hosting;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.TestKit;
@@ -189,7 +189,7 @@ public sealed class EntityOperatorTests : NotebookTest
     {
         await StartAsync();
         await RunAsync("times 120 record line#");
-        var view = JournalView.AllOf(App.System).Single();
+        var view = HostParts.Of(App.System).JournalViews.All().Single();
 
         var page = await view.RecordsAsync(RecordKind.Snapshot, "book-ann", from: 0, limit: 1, default);
 

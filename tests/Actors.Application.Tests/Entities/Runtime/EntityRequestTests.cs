@@ -1,4 +1,5 @@
 using Actors.EntityRuntime;
+using Actors.Hosting;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -111,8 +112,9 @@ public sealed class EntityRequestTests : NotebookTest
     {
         await StartAsync();
         var entity = Akka.Actor.Inbox.Create(App.System);
-        var codec = EntityHost.Of(App.System).Messages;
-        var call = new DurableCall<string>(CallTable.Of(App.System), new MessageCheck(App.System), "Book", codec, new Script())
+        var parts = HostParts.Of(App.System);
+        var codec = parts.Messages;
+        var call = new EntityCall<string>(parts.Calls, parts.MessageCheck, "Book", new Script(), codec)
         {
             Recipient = entity.Receiver,
             Request = new ShardingEnvelope("ann", new EntityRequest()),

@@ -35,7 +35,7 @@ public abstract class NotebookTest : IAsyncLifetime
 
     private protected IClusterAdmin Admin => App.System.GetClusterAdmin();
 
-    private protected JournalGroups Journal => PersistenceGroups.Of(App.System).DataOf(JournalPlugins.Replicated.Journal).Known!;
+    private protected JournalGroups Journal => HostParts.Of(App.System).Journals.DataOf(JournalPlugins.Replicated.Journal).Known!;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -93,7 +93,7 @@ public abstract class NotebookTest : IAsyncLifetime
     /// <summary>Sends one attempt of a call, which nothing repeats.</summary>
     private protected Task<EntityAnswer> AttemptAsync(string steps, RequestId call, bool isRepetition = false)
     {
-        var payload = EntityHost.Of(App.System).Messages.Write(new Script(steps));
+        var payload = HostParts.Of(App.System).Entities.Messages.Write(new Script(steps));
         var attempt = new EntityRequest { Id = call, Payload = payload, NeedsReceipt = isRepetition };
         return _region().Ask<EntityAnswer>(new ShardingEnvelope("ann", attempt));
     }

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.EntityRuntime;
+using Actors.Hosting;
 using Actors.Persistence.EntityStore;
 using Actors.Replication.Operations;
 
@@ -107,7 +108,7 @@ public sealed class EntityStateTests : NotebookTest
     {
         await StartAsync<CountingPurse>();
         await Book().Ask(new PayIn(10, Times: 99));
-        var host = EntityHost.Of(App.System);
+        var host = HostParts.Of(App.System).Entities;
         var renamed = """{"cents":990,"Stamp":"00000000-0000-0000-0000-000000000000"}"""u8.ToArray();
         byte[] bytes = [.. MessageCodec.TypeOf(host.Stored.Encode(new Money())).Span, .. renamed];
         await StoreLegacySnapshotAsync<CountingPurse>("books|ann", new Content(0, 0, bytes));
@@ -136,7 +137,7 @@ public sealed class EntityStateTests : NotebookTest
     {
         await StartAsync<Hiding>();
         await Book().Ask(new PayIn(1, Times: 100));
-        var lossy = EntityHost.Of(App.System).Stored.Encode(new Hidden());
+        var lossy = HostParts.Of(App.System).Entities.Stored.Encode(new Hidden());
         await StoreLegacySnapshotAsync<Hiding>("book-ann", new Content(0, 0, lossy));
 
         await StartAsync<Hiding>();
@@ -167,7 +168,7 @@ public sealed class EntityStateTests : NotebookTest
     private async Task StoreLegacySnapshotAsync<TEntity>(string id, Content content)
     {
         var start = await StartOfAsync(id);
-        var shape = EntityHost.Of(App.System).StateOf(new HostedClass("books", EntityClass.Of(typeof(TEntity)))).Shape;
+        var shape = HostParts.Of(App.System).Entities.StateOf(new HostedClass("books", EntityClass.Of(typeof(TEntity)))).Shape;
         var commit = new EntityCommit
         {
             PersistenceId = System.Text.Encoding.UTF8.GetBytes(id),

@@ -214,7 +214,7 @@ public sealed class EntityErasureTests : NotebookTest
     private static Task<EntityAnswer> AskWithClockAheadAsync(DiaryApp app, string steps)
     {
         var id = RequestId.New() with { Time = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds() };
-        var payload = EntityHost.Of(app.System).Messages.Write(new Script(steps));
+        var payload = HostParts.Of(app.System).Entities.Messages.Write(new Script(steps));
         var attempt = new EntityRequest { Id = id, Payload = payload, NeedsReceipt = true };
         var envelope = new Akka.Cluster.Sharding.ShardingEnvelope("ann", attempt);
         return Akka.Actor.Futures.Ask<EntityAnswer>(app.Get<Entities<Notebook>>().Region, envelope);

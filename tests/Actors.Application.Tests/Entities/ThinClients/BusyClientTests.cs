@@ -90,7 +90,7 @@ public sealed class BusyClientTests : FrontEndTest
         await tally.Ask(new Where());
 
         // No answer gives credit back while this has the router's lock.
-        GatewayRouter.Of(client.System).Inspect(pool =>
+        HostParts.Of(client.System).Router.Inspect(pool =>
         {
             for (var number = 1; number <= 120; number++)
                 tally.Tell(new Counted(number, IsAsked: false, Padding));
@@ -125,7 +125,9 @@ public sealed class BusyClientTests : FrontEndTest
         await node.Get<Entities<ITally>>()["a"].Ask(new Where());
         await using var unread = new Pipe().Writer.AsStream();
         var connection = new StreamAssociation(Address.AllSystems, Address.AllSystems, unread, maxFrameBytes: 1 << 20);
-        var session = new ClientSession(node.System, NodePlan.Of(node.System).Find<GatewayFeature>()!, connection);
+        var parts = HostParts.Of(node.System);
+        var gateway = parts.Plan.Find<GatewayFeature>()!;
+        var session = new ClientSession(node.System, gateway, connection, parts.Calls, parts.Credit, () => parts.EntityWaits);
         var request = new CallFrame { Kind = FrameKind.Request, Region = "tallies", Entity = "a", Timeout = int.MaxValue };
         new CallPayloads(node.System).Write(request, new Try("page"));
 

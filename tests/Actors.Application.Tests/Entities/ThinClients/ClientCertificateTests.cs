@@ -47,10 +47,10 @@ public sealed class ClientCertificateTests : FrontEndTest
 
         var health = await MixedCluster.HealthAsync(node, "cluster-id");
 
-        var id = ClusterIdentity.TextOf(IHostedNode.Of(node.System).Node.Root!.Local.Identity!.Id);
+        var id = ClusterIdentity.TextOf(HostParts.Of(node.System).Host.Node.Root!.Local.Identity!.Id);
         Assert.Equal(HealthStatus.Degraded, health.Status);
         Assert.Contains($"set actors.cluster-id = {id}", health.Description);
-        var settings = NodePlan.Of(node.System).Settings!;
+        var settings = HostParts.Of(node.System).Plan.Settings!;
         Assert.Empty(ClusterIdCheck.For(settings with { Joining = settings.Joining! with { Id = 1 } }));
         Assert.Empty(ClusterIdCheck.For(settings with { Tls = null }));
     }
@@ -106,7 +106,7 @@ public sealed class ClientCertificateTests : FrontEndTest
         await Eventually.TrueAsync("the old connections are closed", () =>
             nodes.Any(node => node.Log.Any(line => line.Text.Contains("is no longer trusted", StringComparison.Ordinal))));
         await Eventually.TrueAsync("all use their new certificates", () => nodes.Index().All(node =>
-            NodePlan.Of(node.Item.System).Settings!.Tls!.Certificate.Equals(NodeIdentity.Load(next.Folder, $"n{node.Index}").Certificate)));
+            HostParts.Of(node.Item.System).Plan.Settings!.Tls!.Certificate.Equals(NodeIdentity.Load(next.Folder, $"n{node.Index}").Certificate)));
         foreach (var (index, node) in nodes.Index())
             Assert.Equal(index + 1, (await node.Get<Entities<IBook>>()["ann"].Ask(new Script("record a"))).Lines.Count);
         Assert.All(nodes, node => Assert.Equal(3, node.Cluster.State.Members.Count));

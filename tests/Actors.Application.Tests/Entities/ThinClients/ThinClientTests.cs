@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using Actors.Calls;
 using Actors.Application.Tests.Contracts;
 using Actors.Application.Tests.Durable;
+using Actors.Hosting;
 using Actors.Replication.Operations;
 using Actors.ThinClients;
 using Akka.Actor;
@@ -119,12 +120,12 @@ public sealed class ThinClientTests : FrontEndTest
         await Cluster.StartNodeAsync(app => app.AddEntity<Tally>("tallies"));
         var client = await Cluster.StartThinClientAsync();
         await ServedAsync(client);
-        var router = GatewayRouter.Of(client.System);
+        var router = HostParts.Of(client.System).Router;
         var books = new GatewayRef(router, new GatewayTarget("books"));
         var call = new OpenCall<object>(router.Table) { Recipient = books, Request = new CallFrame(), Repeats = true };
         var reply = call.RunAsync(DiaryApp.Patience, CancellationToken.None);
         call.Tell(new CallRefusal("try again"), ActorRefs.NoSender);
-        call.Review(AskRepeater.Of(client.System));
+        call.Review(HostParts.Of(client.System).Repeater);
 
         router.Sweep(DiaryApp.Patience);
 
@@ -151,7 +152,7 @@ public sealed class ThinClientTests : FrontEndTest
             foreach (var id in Enumerable.Range(0, 40).Select(number => $"{number}"))
             {
                 var node = await client.Get<Entities<ITally>>()[id].AskRepeating(new Where());
-                homes.Add((node, GatewayRouter.Of(client.System).Inspect(pool => pool.For(new GatewayTarget("tallies"), id))));
+                homes.Add((node, HostParts.Of(client.System).Router.Inspect(pool => pool.For(new GatewayTarget("tallies"), id))));
             }
 
             int[] counts = [homes.Count, homes.DistinctBy(home => home.Node).Count(), homes.DistinctBy(home => home.Gateway).Count()];

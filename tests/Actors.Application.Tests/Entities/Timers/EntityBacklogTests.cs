@@ -1,4 +1,5 @@
 using Actors.EntityRuntime;
+using Actors.Hosting;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -133,7 +134,7 @@ public sealed class EntityBacklogTests : NotebookTest
         var journal = Journal.Unchecked[0].Entities;
         var start = await journal.ReadStartAsync("book-ann");
         var commit = new EntityCommit { PersistenceId = "book-ann"u8.ToArray(), Head = start.Head, Highest = start.Highest };
-        commit.Timers.Add(new TimerChange("news", EntityHost.Of(App.System).Messages.Write(new LateNews("late"))));
+        commit.Timers.Add(new TimerChange("news", HostParts.Of(App.System).Entities.Messages.Write(new LateNews("late"))));
         await journal.CommitAsync("book-ann", commit);
         await App.LogsAsync("must wait: Notebook has no handler for LateNews");
         await RunAsync("soon other record b");

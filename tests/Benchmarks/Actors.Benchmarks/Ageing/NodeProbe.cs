@@ -29,7 +29,7 @@ internal sealed class NodeProbe : ReceiveActor
         var heap = bool.Parse(question) ? GC.GetTotalMemory(forceFullCollection: true) : 0;
         var log = BytesIn(Path.Combine(folder, "store", "log"));
         var usage = new Usage(
-            Environment.CpuUsage.TotalTime.TotalMicroseconds, ReplicationExtension.Of(Context.System).SkippedTombstones,
+            Environment.CpuUsage.TotalTime.TotalMicroseconds, HostParts.Of(Context.System).Disk.SkippedTombstones,
             GC.GetTotalAllocatedBytes(), JitInfo.GetCompiledMethodCount(),
             new Sizes(log, BytesIn(folder) - log, heap, Environment.WorkingSet));
         Sender.Tell(JsonSerializer.Serialize(usage));

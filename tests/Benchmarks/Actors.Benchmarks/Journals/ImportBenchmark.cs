@@ -43,7 +43,7 @@ internal sealed class ImportBenchmark(ImportOrder order, CancellationToken cance
         new ImportBenchmark(order, cancellation).MeasureAsync();
 
     private static ImportReport ReportOf(ActorSystem[] nodes) =>
-        nodes.Select(node => SqlImports.Of(node).Report().Imports[0]).MaxBy(report => report.Runs)!;
+        nodes.Select(node => HostParts.Of(node).Imports.Report().Imports[0]).MaxBy(report => report.Runs)!;
 
     private static Task RecoverAsync(ActorSystem[] nodes) => JournalApplication.PersistAsync(JournalApplication.Start(nodes[0], "new"));
 
@@ -94,7 +94,7 @@ internal sealed class ImportBenchmark(ImportOrder order, CancellationToken cance
 
         async Task<ImportState> StateAsync() =>
             await new ImportTarget(
-                await PersistenceGroups.Of(nodes[0]).DataOf(PluginSettings.DefaultJournal).Known!.UngatedAsync(0)).StateAsync();
+                await HostParts.Of(nodes[0]).Journals.DataOf(PluginSettings.DefaultJournal).Known!.UngatedAsync(0)).StateAsync();
     }
 
     private async Task FillAsync(NpgsqlDataSource database)

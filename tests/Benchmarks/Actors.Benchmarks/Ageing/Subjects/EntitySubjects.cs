@@ -1,4 +1,5 @@
 using System.Text;
+using Actors.Hosting;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Wire;
@@ -11,7 +12,7 @@ internal abstract class EntitySubject : JournalSubject
 {
     public override bool ExpiresByTime => true;
 
-    private JournalGroups Journal => field ??= PersistenceGroups.Of(System).DataOf(JournalPlugins.Replicated.Journal).Known!;
+    private JournalGroups Journal => field ??= HostParts.Of(System).Journals.DataOf(JournalPlugins.Replicated.Journal).Known!;
 
     public override void AddTo(AkkaConfigurationBuilder akka) =>
         base.AddTo(akka.AddHocon("akka.persistence.journal.replicated.groups = 2", HoconAddMode.Prepend));
@@ -76,7 +77,7 @@ internal sealed class EntityErasureSubject : JournalSubject
 
     protected override int Weight => 4;
 
-    private JournalGroups Journal => field ??= PersistenceGroups.Of(System).DataOf(JournalPlugins.Replicated.Journal).Known!;
+    private JournalGroups Journal => field ??= HostParts.Of(System).Journals.DataOf(JournalPlugins.Replicated.Journal).Known!;
 
     protected override async Task PrepareAsync()
     {

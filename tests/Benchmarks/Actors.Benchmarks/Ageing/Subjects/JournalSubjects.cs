@@ -1,4 +1,5 @@
 using Actors.Backups;
+using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
@@ -112,7 +113,7 @@ internal sealed class RosterSubject : JournalSubject
 
     protected override async Task OperateAsync(long number)
     {
-        var journal = Replication.Group(PersistenceGroups.Of(System).DefaultJournal);
+        var journal = Replication.Group(HostParts.Of(System).Journals.DefaultJournal);
         var run = RunOf(number);
         var terms = new Terms(1, AdaptiveTimeout.LongestLease, Retention, []);
         (await journal.TrySubmitAsync(new RosterCommand(RosterAction.Announce, run, run) { Terms = terms }.ToCommand())).EnsureSuccess();

@@ -118,7 +118,7 @@ internal sealed class SessionSubject : Subject
 
     protected override async Task OperateAsync(long number)
     {
-        var node = ReplicationExtension.Of(System);
+        var node = HostParts.Of(System).Disk;
         var group = new GroupId(Part);
         var client = System.ActorOf(
             GroupClient.Props(group, [.. node.Settings.Nodes.Keys], default, node.Peers, SystemClock.Instance, new ClientSettings()));

@@ -193,8 +193,9 @@ public sealed class ActorsBuilder
     public ActorsBuilder AddProjection<TProjection>(string name, Source? source = null, ProjectionSettings? settings = null)
         where TProjection : class, IProjection
     {
-        if (UnionPatterns.WhyNeverMatched(typeof(TProjection)) is { } mistake)
+        if (UnionPatterns.WhyNeverMatched(new CodeWalk(typeof(TProjection))) is { } mistake)
             throw new ConfigurationException($"the projection '{name}': {mistake}");
+        MachineDeterminism.RequireSameOnAllReplicas(name, typeof(TProjection));
         Features.Add(_ => new ProjectionFeature<TProjection>(name, source ?? Source.All, settings));
         return AddNamedTypes(typeof(TProjection).Assembly);
     }
@@ -206,6 +207,7 @@ public sealed class ActorsBuilder
     public ActorsBuilder AddGroup<TMachine>(string name, Func<GroupSettings, GroupSettings>? with = null)
         where TMachine : class, IStateMachine
     {
+        MachineDeterminism.RequireSameOnAllReplicas(name, typeof(TMachine));
         NodeSteps.Add((node, services) => HostedMachines<TMachine>.Instance.AddGroup(node, services, name, with));
         return this;
     }
@@ -217,6 +219,7 @@ public sealed class ActorsBuilder
     public ActorsBuilder AddKeyspace<TMachine>(string name, Func<KeyspaceSettings, KeyspaceSettings>? with = null)
         where TMachine : class, IStateMachine
     {
+        MachineDeterminism.RequireSameOnAllReplicas(name, typeof(TMachine));
         NodeSteps.Add((node, services) => HostedMachines<TMachine>.Instance.AddKeyspace(node, services, name, with));
         return this;
     }
@@ -260,12 +263,13 @@ public sealed class ActorsBuilder
     /// <summary>Replaces a type of event, snapshot, message, timer or effect. Readers get the new type; the stored data stays.</summary>
     /// <remarks>
     /// It serves entities, and the persistent actors, projections and queries of replicated journals. Upgrades can be chained. An entity
-    /// that has a handler for the old type itself still gets such messages. Each added or removed upgrade outdates the entities' snapshots.
+    /// that has a handler for the old type itself still gets such messages. A change of the upgrades outdates the entities' snapshots.
     /// </remarks>
     /// <example><code>Upgrade&lt;PricedV1, Priced&gt;(old => new Priced(old.Euros * 100))</code></example>
     /// <param name="upgrade">It runs for each read, also on several threads, and must always give the same result for a value.</param>
     /// <exception cref="ConfigurationException">
-    /// A type lacks a <see cref="NameAttribute"/>, the old one has an upgrade already, the upgrades form a cycle, or a reply changes.
+    /// A type lacks a <see cref="NameAttribute"/>, the old one has an upgrade already, the upgrades form a cycle, a reply changes,
+    /// or the function is not deterministic.
     /// </exception>
     public ActorsBuilder Upgrade<TOld, TNew>(Func<TOld, TNew> upgrade) where TOld : notnull where TNew : notnull
     {

@@ -1,88 +1,117 @@
 using System.Reflection;
 using System.Reflection.Emit;
-using Actors.Typed;
-using Actors.Typed.RoundTrips;
 
 namespace Actors;
 
-/// <summary>Finds the instructions with a token in a method of the application. Other bytes may look like one by chance.</summary>
-internal sealed class CompiledMethod(MethodBase method)
+/// <summary>One instruction of a <see cref="CompiledMethod"/>.</summary>
+/// <param name="operand">A member, a text, a number, or the distances of a branch. Null for none, or if its assembly is missing.</param>
+internal sealed class IlInstruction(int offset, OpCode code, object? operand, IlInstruction? previous)
 {
-    /// <summary>Such an instruction has one byte and four more. The last one says which table the token means.</summary>
-    private const int InstructionBytes = 5;
+    public int Offset => offset;
 
-    private const byte Texts = 0x70;
-    private const BindingFlags Declared = StateFields.Own | BindingFlags.Static;
+    public OpCode Code => code;
 
-    /// <summary>Those of types and methods: defined here, elsewhere, or generic.</summary>
-    private static readonly byte[] Tables = [0x01, 0x02, 0x06, 0x0A, 0x1B, 0x2B];
+    /// <summary>The name without its form: <c>ldloc</c> for <c>ldloc.0</c> and <c>ldloc.s</c>.</summary>
+    public string Kind { get; } = code.Name!.Split('.')[0];
 
-    private readonly byte[] _code = method.GetMethodBody()?.GetILAsByteArray() ?? [];
+    public object? Operand => operand;
 
-    /// <summary>The methods and constructors of a class, and of its base classes in the application.</summary>
-    public static IEnumerable<CompiledMethod> AllOf(Type owner)
+    public IlInstruction? Previous => previous;
+
+    public IlInstruction? Next { get; set; }
+
+    /// <summary>The method or constructor that it calls; usually null.</summary>
+    public MethodBase? Callee => code.FlowControl is FlowControl.Call ? operand as MethodBase : null;
+
+    /// <summary>The number of the local or argument that it loads or stores.</summary>
+    public int Slot => operand is long slot ? (int)slot : code.Name![^1] - '0';
+
+    /// <summary>For each value that it takes, the instructions that may have made it. A receiver comes first.</summary>
+    public IlInstruction[][] Inputs { get; set; } = [];
+
+    /// <summary>The instructions that take its result, also through a local. A dropped result has none.</summary>
+    public List<IlInstruction> Users { get; } = [];
+
+    public IEnumerable<IlInstruction> Later()
     {
-        List<Type> types = [.. StateFields.WithBases(owner).TakeWhile(IsOfApplication)];
-
-        // The compiler moves lambdas and iterators into nested classes.
-        for (var next = 0; next < types.Count; next++)
-            types.AddRange(types[next].GetNestedTypes(Declared));
-        return types.SelectMany(type => type.GetMethods(Declared).Concat<MethodBase>(type.GetConstructors(Declared)))
-            .Select(each => new CompiledMethod(each));
+        for (var each = Next; each is not null; each = each.Next)
+            yield return each;
     }
+}
 
-    /// <summary>As <see cref="AllOf"/>, and the methods that these call in the class's assembly, also through others.</summary>
-    public static IEnumerable<CompiledMethod> WithCallees(Type owner)
+/// <summary>The IL of a method. ReadyToRun keeps it beside the machine code.</summary>
+internal sealed class CompiledMethod
+{
+    private const byte Prefix = 0xFE;
+
+    private static readonly Dictionary<short, OpCode> Codes =
+        typeof(OpCodes).GetFields().Select(field => (OpCode)field.GetValue(null)!).ToDictionary(code => code.Value);
+
+    public CompiledMethod(MethodBase method)
     {
-        List<CompiledMethod> methods = [.. AllOf(owner)];
-        HashSet<int> seen = [];
-        for (var next = 0; next < methods.Count; next++)
+        Method = method;
+        Body = TryReadBody(method);
+        using var reader = new BinaryReader(new MemoryStream(Body?.GetILAsByteArray() ?? []));
+        while (reader.BaseStream.Position < reader.BaseStream.Length)
         {
-            var called = methods[next].Operands(OpCodes.Call, OpCodes.Callvirt).Select(call => call.Member).OfType<MethodBase>();
-            foreach (var callee in called.Where(IsHelper).Where(callee => seen.Add(callee.MetadataToken)))
-                methods.Add(new CompiledMethod(callee));
+            var offset = (int)reader.BaseStream.Position;
+            var first = reader.ReadByte();
+            var code = Codes[first == Prefix ? (short)((first << 8) | reader.ReadByte()) : first];
+            Instructions.Add(new IlInstruction(offset, code, ReadOperand(code, reader), Instructions.LastOrDefault()));
+            Instructions[^1].Previous?.Next = Instructions[^1];
         }
 
-        return methods;
-
-        // A union's own members look at its value.
-        bool IsHelper(MethodBase callee) => callee.Module == owner.Module && !UnionType.Is(callee.DeclaringType!);
+        ValueFlow.Connect(this);
     }
 
-    /// <summary>The methods and types that the instructions name, in the order of the code.</summary>
-    public IEnumerable<(int Place, MemberInfo Member)> Operands(params OpCode[] instructions)
-    {
-        for (var at = 0; at <= _code.Length - InstructionBytes; at++)
-        {
-            var fits = Array.Exists(instructions, each => each.Value == _code[at]) && Tables.Contains(_code[at + InstructionBytes - 1]);
-            if (fits && MemberAt(at) is { } member)
-                yield return (at, member);
-        }
-    }
+    public MethodBase Method { get; }
 
-    /// <summary>The literal text that the instruction before this place loads. Null after any other instruction.</summary>
-    public string? TextBefore(int place)
-    {
-        var at = place - InstructionBytes;
-        var isText = at >= 0 && _code[at] == OpCodes.Ldstr.Value && _code[place - 1] == Texts;
-        return isText ? method.Module.ResolveString(TokenAt(at)) : null;
-    }
+    /// <summary>Null for an abstract or external method, and for one that cannot run.</summary>
+    public MethodBody? Body { get; }
 
-    private static bool IsOfApplication(Type type) =>
-        !StateFields.IsOfPlatform(type) && type.Assembly != typeof(StateFields).Assembly && type.Assembly != typeof(EntityRef).Assembly;
+    public List<IlInstruction> Instructions { get; } = [];
 
-    private int TokenAt(int at) => BitConverter.ToInt32(_code, at + 1);
-
-    private MemberInfo? MemberAt(int at)
+    private static MethodBody? TryReadBody(MethodBase method)
     {
         try
         {
-            var ofMethod = method.IsGenericMethod ? method.GetGenericArguments() : null;
-            return method.Module.ResolveMember(TokenAt(at), method.DeclaringType!.GetGenericArguments(), ofMethod);
+            return method.GetMethodBody();
+        }
+        catch (Exception e) when (e is IOException or TypeLoadException)
+        {
+            return null;        // a local has a type from an assembly that is not deployed
+        }
+    }
+
+    private object? ReadOperand(OpCode code, BinaryReader reader) => code.OperandType switch
+    {
+        OperandType.InlineNone => null,
+        OperandType.ShortInlineBrTarget => new int[] { reader.ReadSByte() },
+        OperandType.InlineBrTarget => new[] { reader.ReadInt32() },
+        OperandType.InlineSwitch => Enumerable.Range(0, reader.ReadInt32()).Select(_ => reader.ReadInt32()).ToArray(),
+        OperandType.ShortInlineI or OperandType.ShortInlineVar => (long)reader.ReadByte(),
+        OperandType.InlineVar => (long)reader.ReadUInt16(),
+        OperandType.InlineI or OperandType.ShortInlineR => (long)reader.ReadInt32(),
+        OperandType.InlineI8 or OperandType.InlineR => reader.ReadInt64(),
+        OperandType.InlineString => Method.Module.ResolveString(reader.ReadInt32()),
+        _ => Resolve(reader.ReadInt32()),
+    };
+
+    private MemberInfo? Resolve(int token)
+    {
+        try
+        {
+            var ofMethod = Method.IsGenericMethod ? Method.GetGenericArguments() : null;
+            var member = Method.Module.ResolveMember(token, Method.DeclaringType!.GetGenericArguments(), ofMethod);
+
+            // A signature loads its types when it is first read.
+            _ = (member as MethodBase)?.GetParameters();
+            _ = (member as FieldInfo)?.FieldType;
+            return member;
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            return null;        // the bytes only look like that instruction, or it names an assembly that is not deployed
+            return null;        // it is the signature of a function pointer, or names an assembly that is not deployed
         }
     }
 }

@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Reflection.Emit;
 using Actors.Typed;
 
 namespace Actors;
@@ -8,26 +7,36 @@ namespace Actors;
 internal static class UnionPatterns
 {
     /// <summary>The mistake and its fix. Usually null.</summary>
-    public static string? WhyNeverMatched(Type reader) => CompiledMethod.WithCallees(reader).Select(FirstIn).OfType<Type>()
-        .Select(union => $"'is {union.Name}' never matches, because an object has only the case of a union: match the cases")
-        .FirstOrDefault();
+    public static string? WhyNeverMatched(CodeWalk reader)
+    {
+        return reader.From(reader.OwnMethods(), IsHelper).Select(FirstIn).OfType<Type>()
+            .Select(union => $"'is {union.Name}' never matches, because an object has only the case of a union: match the cases")
+            .FirstOrDefault();
+
+        // A union's own members look at its value, and a service may have unions of its own.
+        bool IsHelper(MethodBase callee) =>
+            !UnionType.Is(callee.DeclaringType!) && (reader.IsOwn(callee.DeclaringType) || (!callee.IsVirtual && IsBeside(callee)));
+
+        bool IsBeside(MethodBase callee) => callee.Module == reader.Classes[0].Module;
+    }
 
     // After a call of a union, the pattern may be for that one's value, which can be a union again.
     private static Type? FirstIn(CompiledMethod method)
     {
-        if (method.Operands(OpCodes.Call).Select(call => UnionOfFilter(call.Member)).FirstOrDefault(union => union is not null) is { } kept)
+        var code = method.Instructions;
+        if (code.Select(each => UnionOfFilter(each.Callee)).FirstOrDefault(union => union is not null) is { } kept)
             return kept;
-        var pattern = method.Operands(OpCodes.Isinst).FirstOrDefault(each => each.Member is Type type && UnionType.Is(type));
-        if (pattern.Member is not Type union)
+        var pattern = code.Find(each => each is { Kind: "isinst", Operand: Type type } && UnionType.Is(type));
+        if (pattern?.Operand is not Type union)
             return null;
-        var earlierCalls = method.Operands(OpCodes.Call, OpCodes.Callvirt).TakeWhile(call => call.Place < pattern.Place);
-        var hasOpenedUnion = earlierCalls.Any(call => call.Member.DeclaringType is { } owner && UnionType.Is(owner));
+        var earlierCalls = code.TakeWhile(each => each != pattern).Where(each => each.Kind is "call" or "callvirt");
+        var hasOpenedUnion = earlierCalls.Any(call => call.Callee?.DeclaringType is { } owner && UnionType.Is(owner));
         return hasOpenedUnion ? null : Nullable.GetUnderlyingType(union) ?? union;
     }
 
-    private static Type? UnionOfFilter(MemberInfo called)
+    private static Type? UnionOfFilter(MethodBase? called)
     {
-        var isFilter = called.DeclaringType == typeof(Enumerable) && called.Name is nameof(Enumerable.OfType);
-        return isFilter && ((MethodInfo)called).GetGenericArguments() is [var type] && UnionType.Is(type) ? type : null;
+        var isFilter = called?.DeclaringType == typeof(Enumerable) && called.Name is nameof(Enumerable.OfType);
+        return isFilter && called!.GetGenericArguments() is [var type] && UnionType.Is(type) ? type : null;
     }
 }

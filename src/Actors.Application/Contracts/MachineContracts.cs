@@ -1,13 +1,13 @@
 using System.Reflection;
-using System.Reflection.Emit;
 using Actors.Hosting;
+using Actors.Replication;
 using Actors.Typed;
 using Actors.Typed.RoundTrips;
 using Akka.Configuration;
 
 namespace Actors.Contracts;
 
-/// <summary>A program has a type that <see cref="SupportedKinds"/> refuses, so it must not serve.</summary>
+/// <summary>A program has a type that <see cref="SupportedKinds"/> refuses, or code that splits its replicas, so it must not serve.</summary>
 internal sealed class UnsupportedTypeException(string message) : ConfigurationException(message);
 
 /// <summary>Finds the contracts of a typed state machine: its commands, its effects, and the keys and values of its collections.</summary>
@@ -18,6 +18,8 @@ internal static class MachineContracts
     {
         var (effect, command, codec) = machine.Contract;
         var type = machine.GetType();
+        if (machine is IMayRunOnce { RunsOnce: false } && MachineDeterminism.WhyReplicasDiffer(group, type) is { } reason)
+            throw new UnsupportedTypeException(reason);
         var collections = CollectionsOf(type).ToList();
         var stored = collections.SelectMany(each => each.Method.GetGenericArguments());
         RequireSupported(group, [command, machine.ReplyType, effect, .. stored], ShapesOf(codec));
@@ -54,15 +56,14 @@ internal static class MachineContracts
 
     private static ValueShapes? ShapesOf(IValueCodec codec) => (codec as LosslessJson)?.Shapes;
 
-    private static IEnumerable<(MethodInfo Method, string? Name)> CollectionsOf(Type machine) =>
-        CompiledMethod.AllOf(machine).SelectMany(CallsIn).Distinct();
+    private static IEnumerable<(MethodInfo Method, string? Name)> CollectionsOf(Type machine)
+    {
+        var walk = new CodeWalk(machine);
+        var calls = walk.OwnMethods().SelectMany(method => walk.Read(method).Instructions).Where(each => IsCollection(each.Callee));
+        return calls.Select(call => ((MethodInfo)call.Callee!, call.Previous?.Operand as string)).Distinct();
+    }
 
-    private static IEnumerable<(MethodInfo Method, string? Name)> CallsIn(CompiledMethod caller) =>
-        from call in caller.Operands(OpCodes.Call, OpCodes.Callvirt)
-        where IsCollection(call.Member)
-        select ((MethodInfo)call.Member, caller.TextBefore(call.Place));
-
-    private static bool IsCollection(MemberInfo called) =>
+    private static bool IsCollection(MethodBase? called) =>
         called is MethodInfo { IsGenericMethod: true, DeclaringType: { IsGenericType: true } owner }
         && owner.GetGenericTypeDefinition() == typeof(StateMachine<,>);
 }

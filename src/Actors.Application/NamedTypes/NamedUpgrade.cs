@@ -5,10 +5,10 @@ using Akka.Configuration;
 
 namespace Actors;
 
-/// <summary>Checks the two types of a call of <see cref="ActorsBuilder.Upgrade"/>.</summary>
+/// <summary>Checks the two types and the function of a call of <see cref="ActorsBuilder.Upgrade"/>.</summary>
 internal static class NamedUpgrade
 {
-    /// <exception cref="ConfigurationException">A type has no name, or a caller of the old request could not read the reply.</exception>
+    /// <exception cref="ConfigurationException">A type has no name, a reply changes, or the function is not deterministic.</exception>
     public static UpgradeStep Of<TOld, TNew>(Func<TOld, TNew> upgrade)
     {
         var subject = $"the upgrade of {typeof(TOld).Name} to {typeof(TNew).Name}";
@@ -19,7 +19,11 @@ internal static class NamedUpgrade
                 + $"give {typeof(TNew).Name} IRequest<{request.GenericTypeArguments[0].Name}>, or keep a handler for each request");
         }
 
-        return new UpgradeStep(typeof(TOld), typeof(TNew), names, old => upgrade((TOld)old));
+        const string Cure = "so each read would differ: use only the old value";
+        var walk = new CodeWalk(upgrade.Method.DeclaringType ?? typeof(TOld));
+        if (DeterminismCheck.FlawsOf(walk, [upgrade.Method], Cure).ToList() is [_, ..] flaws)
+            throw new ConfigurationException($"{subject}: {string.Join("; ", flaws)}");
+        return new UpgradeStep(typeof(TOld), typeof(TNew), names, old => upgrade((TOld)old), upgrade.Method);
     }
 
     private static bool IsRequest(Type contract) => contract.IsGenericType && contract.GetGenericTypeDefinition() == typeof(IRequest<>);

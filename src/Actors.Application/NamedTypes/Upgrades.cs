@@ -1,3 +1,4 @@
+using System.Reflection;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -6,7 +7,8 @@ namespace Actors.Hosting.NamedTypes;
 
 /// <summary>Turns a value of one named type into a value of the type that replaces it.</summary>
 /// <param name="Names">The two declared names. The hashes of snapshots cover this text, so its form stays.</param>
-internal sealed record UpgradeStep(Type Old, Type New, string Names, Func<object, object?> Convert);
+/// <param name="Code">The application's function behind <paramref name="Convert"/>.</param>
+internal sealed record UpgradeStep(Type Old, Type New, string Names, Func<object, object?> Convert, MethodInfo Code);
 
 /// <summary>The upgrades of an application. They change what a reader gets, and never what is stored or sent.</summary>
 internal sealed class Upgrades : Setup
@@ -36,6 +38,11 @@ internal sealed class Upgrades : Setup
 
         _steps[step.Old] = step;
     }
+
+    /// <summary>The functions of the upgrades that can lead to a type that <paramref name="isRead"/> accepts, in a fixed order.</summary>
+    public IEnumerable<MethodInfo> CodeFor(Func<Type, bool> isRead) =>
+        _steps.Values.Where(step => ChainFrom(step.New).Any(isRead)).OrderBy(step => step.Names, StringComparer.Ordinal)
+            .Select(step => step.Code);
 
     public bool Replaces(Type type) => _steps.ContainsKey(type);
 

@@ -113,22 +113,6 @@ public sealed class UpgradeTests : NotebookTest
     }
 
     [Fact]
-    public async Task An_upgrade_outdates_a_snapshot_of_the_former_release_too()
-    {
-        await StartAsync<OldBar>();
-        await Book().Ask(new Order(Verb.Record, Euros: 1, Times: 100));
-        var journal = Journal.Unchecked[0].Entities;
-        var start = await journal.ReadStartAsync("book-ann");
-        var shape = EntityHost.Of(App.System).StateOf(new HostedClass("books", EntityClass.Of(typeof(OldBar)))).Shape;
-        var legacy = start.Snapshot! with { Shape = shape.LegacyHash };
-        await journal.CommitAsync(
-            "book-ann", new() { PersistenceId = "book-ann"u8.ToArray(), Head = start.Head, Highest = 100, Snapshot = legacy });
-
-        Assert.Equal(0, await ReplayedAsync<OldBar>(_ => { }));
-        Assert.Equal(100, await ReplayedAsync<NewBar>(BarUpgrades.All));
-    }
-
-    [Fact]
     public async Task A_failing_upgrade_stores_nothing_and_holds_an_entity_and_a_projection_until_it_is_mended()
     {
         const string Line = "the upgrade of SpentV1 has returned null: let it return a Spent for each value";

@@ -31,11 +31,14 @@ internal sealed class Till(TillRelease release) : StateMachine<int, Receipt>, IA
     protected override Receipt Apply(int command)
     {
         var price = command * PriceIn(release);
-        var voucher = release is TillRelease.Discount ? Guid.NewGuid() : Guid.Empty;
-        var receipt = new Receipt(Counter("sales").Add(1), price, Counter("total").Add(price), voucher);
+        var receipt = new Receipt(Counter("sales").Add(1), price, Counter("total").Add(price), NewVoucher());
         Receipts[receipt.Number] = receipt;
         return receipt;
     }
+
+    /// <summary>Only a release that runs once makes a random one.</summary>
+    [TrustedCode]
+    private Guid NewVoucher() => release is TillRelease.Discount ? Guid.NewGuid() : Guid.Empty;
 }
 
 /// <summary>A web application with one till in the group <c>main</c>, and all others in the keyspace <c>branches</c>.</summary>

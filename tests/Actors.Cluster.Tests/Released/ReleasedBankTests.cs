@@ -12,9 +12,6 @@ public sealed class ReleasedBankTests(EntityBankBuild build, ITestOutputHelper o
 {
     private const string Json = "application/json";
 
-    /// <summary>Each wallet with a snapshot has more events.</summary>
-    private const int MostEventsAfterSnapshot = 149;
-
     // The journal keeps a token for 24 hours, and forgets it at its first commit after 30 hours.
     private static readonly TimeSpan TokensAreKept = TimeSpan.FromHours(23);
     private static readonly TimeSpan TokensAreForgotten = TimeSpan.FromHours(31);
@@ -51,7 +48,6 @@ public sealed class ReleasedBankTests(EntityBankBuild build, ITestOutputHelper o
         await bank.HealthyAsync();
 
         await RequireDataAndOverdueTimerAsync(bank);
-        await RequireStartFromSnapshotAsync(bank, "ann", "dan");
         await Task.WhenAll(RequireTokensAsync(bank), RequireTopicAsync(bank), RequireOutboxAsync(bank));
         await HeldWork.RequireFinishedAsync(bank);
         await bank.RequireAgreementAsync(ReleasedBank.Groups);
@@ -96,12 +92,6 @@ public sealed class ReleasedBankTests(EntityBankBuild build, ITestOutputHelper o
         await RequirePointAsync(bank, "undone");
     }
 
-    private static async Task RequireStartFromSnapshotAsync(ReleasedBank bank, params string[] wallets)
-    {
-        foreach (var wallet in wallets)
-            Assert.InRange((int)(await bank.WalletAsync(wallet))["applied"]!, 0, MostEventsAfterSnapshot);
-    }
-
     private static async Task<string[]> RepeatAnsweredAsync(ReleasedBank bank)
     {
         var answers = new List<string>();
@@ -130,7 +120,6 @@ public sealed class ReleasedBankTests(EntityBankBuild build, ITestOutputHelper o
     {
         await bank.HealthyAsync();
         await RequireStateAsync(bank, _expected[point]!["state"]!, await bank.StateAsync());
-        await RequireStartFromSnapshotAsync(bank, "ann");
     }
 
     // The timer adds one event to what the release has left.

@@ -90,8 +90,9 @@ public sealed class ReleasedCustomerShopTests(CustomerShopBuild build, ITestOutp
 
     private async Task RequireDataAsync(CustomerShop shop)
     {
+        // These snapshots have no fingerprint, so the events take their place.
         foreach (var (type, id) in CustomerShopState.WithSnapshots)
-            Assert.Equal((type, id, EventsAfterSnapshot), (type, id, (int)(await shop.ViewAsync(type, id))["applied"]!));
+            Assert.True((int)(await shop.ViewAsync(type, id))["applied"]! > EventsAfterSnapshot, $"{type} {id} has used its snapshot");
         foreach (var (part, expected) in State)
             await BecomesAsync(expected!.ToJsonString(), () => shop.PartAsync(part));
 

@@ -31,7 +31,7 @@ public abstract class DurableEntity
     /// <summary>The id of this entity. A constructor that needs it takes it as a parameter.</summary>
     protected string Id => _id ?? throw new InvalidOperationException($"a constructor cannot use {nameof(Id)}: give it a parameter");
 
-    /// <summary>Raise it when <c>Apply</c> gives old events a new meaning. The entity then replays them in place of its snapshot.</summary>
+    /// <summary>A higher one outdates the snapshots. A change of the code does that by itself, but one of a setting does not.</summary>
     protected virtual int Version => 1;
 
     /// <summary>The time of the request. In the handler of a timer, it is never before the timer's time.</summary>

@@ -31,7 +31,7 @@ public sealed class EntityTest<TState> where TState : notnull
         _class = EntityClass.Of(entity.GetType());
         _class.RequireValid();
         _entity = entity;
-        _mutations = new MutationCheck(_class.State, StateJson.Default);
+        _mutations = new MutationCheck(_class.State, StateJson.Default, new ComparisonBudget());
         entity.Attach(id);
         _unused = new DeepCopy(_class.Fields).OfEntity(entity);
         entity.Reset();
@@ -89,6 +89,7 @@ public sealed class EntityTest<TState> where TState : notnull
     public async Task<EntityOutcome> WhenAsync(object request)
     {
         request = UnionType.UnwrapRequired(request);
+        _mutations.Forget();        // the test may have changed the state since the last request
         List<object> events = [];
         var outcome = new EntityOutcome(change => events.Add(CopyOf(change)), onErase: events.Clear);
         try

@@ -54,6 +54,8 @@ internal sealed class EntityClass
     /// <summary>The types that its handlers take, with the cases in place of each union.</summary>
     public Type[] Messages { get; }
 
+    private string[] KnownFlaws => field ??= [.. Flaws()];
+
     public static EntityClass Of(Type type) => All.GetOrAdd(type, static type => new EntityClass(type));
 
     /// <summary>Null for an ordinary actor.</summary>
@@ -85,8 +87,16 @@ internal sealed class EntityClass
     /// <exception cref="ConfigurationException">One line with all mistakes of the class.</exception>
     public void RequireValid()
     {
-        if (Flaws().ToList() is [_, ..] flaws)
+        if (KnownFlaws is [_, ..] flaws)
             throw new ConfigurationException($"{Type.Name}: {string.Join("; ", flaws)}");
+    }
+
+    /// <summary>A hash of all code that turns the events into a state.</summary>
+    public long FingerprintWith(Upgrades upgrades)
+    {
+        var walk = new CodeWalk(Type, State.Type);
+        var events = EventType ?? typeof(object);
+        return CodeFingerprint.Of(walk, ReplayedMethods(walk).Concat(upgrades.CodeFor(type => UnionType.Holds(events, type))));
     }
 
     private static Type DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : type;
@@ -134,15 +144,27 @@ internal sealed class EntityClass
         return caller.MakeGenericMethod(contract.GenericTypeArguments).CreateDelegate<EntityHandler>();
     }
 
+    // The default of Initial calls the constructor of the state.
+    private IEnumerable<MethodBase> ReplayedMethods(CodeWalk walk)
+    {
+        const string Initial = "get_Initial";
+        var usesDefault = walk.Overrides(Initial).All(own => walk.Read(own).Instructions.Exists(each => each.Callee?.Name is Initial));
+        return walk.Overrides("Apply", Initial).Concat(usesDefault && State.Constructor is { } constructor ? [constructor] : []);
+    }
+
     private IEnumerable<string> Flaws()
     {
+        const string Cure = "so a replay would differ: do that in the handler, and record the result";
+        var walk = new CodeWalk(Type, State.Type);
         var own = StateFields.WithBases(Type).Where(each => each.Assembly != typeof(DurableEntity).Assembly).ToList();
         if (!State.CanCreate && !own.Exists(each => each.GetProperty("Initial", StateFields.Own) is not null))
             yield return $"{State.Type.Name} has no constructor without arguments: override Initial";
         if (PersistenceIdFormat is { } format && format.Split(PersistenceIdAttribute.Placeholder).Length != 2)
             yield return $"[PersistenceId] needs {PersistenceIdAttribute.Placeholder} once";
-        if (UnionPatterns.WhyNeverMatched(Type) is { } pattern)
+        if (UnionPatterns.WhyNeverMatched(walk) is { } pattern)
             yield return pattern;
+        foreach (var flaw in DeterminismCheck.FlawsOf(walk, ReplayedMethods(walk), Cure).Concat(new UnawaitedWork(walk).Flaws()))
+            yield return flaw;
         foreach (var twice in Messages.CountBy(message => message).Where(message => message.Value > 1))
             yield return $"{twice.Key.Name} has two handlers: keep one";
         var withoutReply = _contracts.Where(contract => contract.GenericTypeArguments.Length == 1).Select(MessageOf);
@@ -152,7 +174,7 @@ internal sealed class EntityClass
                 yield return $"{message.Name} needs a reply: implement IHandles<{message.Name}, {MessageOf(request).Name}>";
         }
 
-        foreach (var method in own.SelectMany(each => each.GetMethods(StateFields.Own)))
+        foreach (var method in own.SelectMany(each => each.GetMethods(StateFields.Own)).Where(each => !CodeWalk.IsGenerated(each)))
         {
             if (method.ReturnType == typeof(void) && method.IsDefined(typeof(AsyncStateMachineAttribute)))
                 yield return $"{method.Name} is async void, so nobody waits for it: return a Task, and implement IHandlesAsync";

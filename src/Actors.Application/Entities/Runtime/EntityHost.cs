@@ -104,7 +104,7 @@ internal sealed class EntityHost : IExtension
 
     public IgnoredSnapshots? IgnoredSnapshots { get; }
 
-    /// <summary>True in tests and in development, where the checks of each turn are worth their time.</summary>
+    /// <summary>True in tests and in development, where a replay of each write is worth its time.</summary>
     public bool ChecksStates { get; }
 
     public ILoggingAdapter Log { get; }
@@ -175,7 +175,7 @@ internal sealed class EntityHost : IExtension
     {
         var state = entity.State;
         var shape = new StateShape(state.Type, _named.Keys.Where(state.Holds).Union(state.Cases), Json, Upgrades);
-        return new HostedState(entity, shape, Log);
+        return new HostedState(entity, shape, entity.FingerprintWith(Upgrades), Log);
     }
 
     private sealed class Id : ExtensionIdProvider<EntityHost>

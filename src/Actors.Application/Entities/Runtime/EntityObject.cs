@@ -1,6 +1,7 @@
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication.Operations;
+using Akka.Event;
 
 namespace Actors.EntityRuntime;
 
@@ -8,15 +9,10 @@ namespace Actors.EntityRuntime;
 /// <param name="entity">The first object, which has no state yet.</param>
 internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFactory factory, DurableEntity entity)
 {
-    /// <summary>A larger state is read from the journal after each refusal.</summary>
-    private const int MaxBytesOfCheapUndo = 64 << 10;
-
     private readonly HostedState _state = host.StateOf(hosted);
-    private readonly MutationCheck? _mutations = host.ChecksStates ? new(hosted.Class.State, host.Json) : null;
+    private readonly MutationCheck _mutations = new(hosted.Class.State, host.Json, host.StateOf(hosted).Comparisons);
     private readonly ReplayCheck? _replays = host.ChecksStates ? new(host.Json, host.StateOf(hosted).Shared) : null;
     private object _committedState = null!;
-    private MutationCheck? _sinceCommit;
-    private bool _isCommitNoted;
     private bool _isFresh = true;
 
     public DurableEntity Entity { get; private set; } = entity;
@@ -40,34 +36,21 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
 
         Entity = recovery.Entity;
         OnCommitted();
+        _mutations.Forget();
         Snapshots.OnRecovered(recovery, start);
         return recovery.LastEvent;
     }
 
-    public EntityTurn NewTurn(PendingCommit changes, CallOrigin origin, DateTimeOffset time)
+    public EntityTurn NewTurn(PendingCommit changes, CallOrigin origin, DateTimeOffset time) => new(Entity, changes, host.Upgrades)
     {
-        if (_state.HasRefused && !_isCommitNoted)
-        {
-            _sinceCommit ??= new MutationCheck(hosted.Class.State, host.Json, MaxBytesOfCheapUndo);
-            _sinceCommit.Note(_committedState);
-            _isCommitNoted = true;
-        }
+        WallTime = time,
+        Context = origin.Context,
+        Services = factory.Services,
+        Mutations = _mutations,
+        Origin = origin,
+    };
 
-        return new EntityTurn(Entity, changes, host.Upgrades)
-        {
-            WallTime = time,
-            Context = origin.Context,
-            Services = factory.Services,
-            Mutations = _mutations,
-            Origin = origin,
-        };
-    }
-
-    public void OnCommitted()
-    {
-        _committedState = Entity.Value;
-        _isCommitNoted = false;
-    }
+    public void OnCommitted() => _committedState = Entity.Value;
 
     /// <inheritdoc cref="SharedObjects.RequireUnchanged"/>
     public void RequireSharedUnchanged() => _state.Shared.RequireUnchanged();
@@ -80,7 +63,7 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
             return null;
         foreach (var (content, tags) in changes.Events)
         {
-            var stored = new StoredEvent(persistenceId, ++lastEvent, Place: 0, new EventRecord(Content: default, tags), Marks: []);
+            var stored = AsStored(persistenceId, ++lastEvent, tags);
             _replays.Add(() => host.DecodeEvent(stored, content), content.Length);
         }
 
@@ -97,6 +80,40 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
         }
     }
 
+    /// <summary>Call it before a snapshot is committed. False when a handler has changed the state while it was not compared.</summary>
+    /// <param name="lastEvent">The number of the event before the <paramref name="changes"/>.</param>
+    public async ValueTask<bool> MatchesEventsAsync(PendingCommit changes, string persistenceId, long lastEvent)
+    {
+        if (!_mutations.HasGaps)
+            return true;
+        var journal = await host.Journal.WriterAsync(persistenceId).ConfigureAwait(false);
+        var start = await journal.Entities.ReadStartAsync(persistenceId).ConfigureAwait(false);
+        using var spare = factory.CreateSpare();
+        using var second = factory.CreateSpare();
+        var recovery = new EntityRecovery(host, _state, journal, persistenceId, start)
+        {
+            Entity = spare.Entity,
+            Renew = () => second.Entity,
+            Replays = null,
+        };
+        await recovery.RunAsync().ConfigureAwait(false);
+        if (recovery.LastEvent != lastEvent)
+            return false;       // an earlier instance has committed late
+        foreach (var (content, tags) in changes.Events)
+        {
+            foreach (var change in host.DecodeEvent(AsStored(persistenceId, ++lastEvent, tags), content))
+                recovery.Entity.Replay(change);
+        }
+
+        _mutations.HasGaps = false;
+        if (host.Json.FindDifference(Entity.Value, recovery.Entity.Value) is not { } member)
+            return true;
+        _state.Comparisons.IsLifted = true;
+        const string Line = "a handler of '{0}' has changed State itself, at {1}, which is undone: call Record, and change it in Apply";
+        host.Log.Error(Line, persistenceId, member);
+        return false;
+    }
+
     /// <summary>False when only the journal knows what the object was before the turn.</summary>
     /// <param name="isRefusal">True when the handler has ended on purpose, and not amid its work.</param>
     public bool TryUndo(EntityTurn turn, bool isRefusal)
@@ -105,14 +122,21 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
             return false;
         Entity.Value = _committedState;
         if (hosted.Class.State.IsImmutable(_committedState))
+        {
+            _mutations.Forget();
             return true;
+        }
+
         if (!isRefusal || turn.HasApplied)
             return false;
 
         // The handler may have tried its change on the state itself.
-        _state.HasRefused = true;
-        return _isCommitNoted && !_sinceCommit!.MayHaveChanged(_committedState);
+        _state.Comparisons.HasRefused = true;
+        return _mutations.IsUnchanged(_committedState);
     }
+
+    private static StoredEvent AsStored(string persistenceId, long number, IReadOnlyList<string> tags) =>
+        new(persistenceId, number, Place: 0, new EventRecord(Content: default, tags), Marks: []);
 
     private DurableEntity Renew()
     {

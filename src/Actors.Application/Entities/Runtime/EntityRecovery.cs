@@ -29,13 +29,21 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
     /// <summary>True when the next commit must store a snapshot, because the next recovery could not do the same.</summary>
     public bool IsConverted { get; private set; }
 
+    /// <summary>True when other code has made the snapshot, or it has other members, so that the events have taken its place.</summary>
+    public bool HasOutdatedSnapshot { get; private set; }
+
     /// <summary>False when events are missing, so that only a snapshot has the state.</summary>
-    public bool CanReplay
+    public bool CanReplay => HasAllNumbers && !IsConverted;
+
+    /// <summary>The hash for the next snapshots. One that stands for deleted events needs no fingerprint, because it is always kept.</summary>
+    public long NextShape => HasAllNumbers ? state.ShapeAndCode : state.Shape.Hash;
+
+    private bool HasAllNumbers
     {
         get
         {
             var hasSnapshotWithoutEvents = start.OrdinarySnapshot == 0 || start.OrdinarySnapshot > start.Highest;
-            return start.Deleted <= start.Erasure && !hasSnapshotWithoutEvents && !IsConverted;
+            return start.Deleted <= start.Erasure && !hasSnapshotWithoutEvents;
         }
     }
 
@@ -45,7 +53,9 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
 
     public async Task RunAsync()
     {
-        IsConverted = !await TryUseSnapshotAsync().ConfigureAwait(false) && !await TryReplayAllAsync().ConfigureAwait(false);
+        var usesSnapshot = await TryUseSnapshotAsync().ConfigureAwait(false);
+        HasOutdatedSnapshot = !usesSnapshot && Automatic is not null && CanReplay;
+        IsConverted = !usesSnapshot && !await TryReplayAllAsync().ConfigureAwait(false);
         if (!CanReplay)
             host.NoteCannotReplay(StateType);
         if (!IsConverted)
@@ -58,16 +68,11 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
     {
         if (Automatic is not { } snapshot || snapshot.Version != Entity.StateVersion)
             return false;
-        var isChecked = snapshot.Shape == state.Shape.Hash;
-        var isHarmless = snapshot.Shape == state.Shape.LegacyHash && state.Shape.CanLoseNothing && host.Upgrades.IsEmpty;
-        if (!isChecked && !isHarmless)
+        var isCurrent = CanReplay ? snapshot.Shape == state.ShapeAndCode : state.Shape.HasMembersOf(snapshot.Shape);
+        if (!isCurrent)
             return false;
         var bytes = await ReadAsync(snapshot).ConfigureAwait(false);
         if (Decode(bytes) is not { } value || !StateType.Holds(value.GetType()))
-            return false;
-
-        // The hash of 0.4.0 does not cover the names in the JSON.
-        if (!isChecked && !IsWrittenAs(value, bytes))
             return false;
         Entity.Value = value;
         Replays?.Begin(fresh => fresh.Value = host.Stored.Decode(bytes), bytes.Length);
@@ -126,7 +131,7 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
         }
 
         var mayHaveSameMembers = snapshot.Shape == state.Shape.LegacyHash && IsWrittenAs(old, bytes);
-        if (!mayHaveSameMembers)
+        if (!mayHaveSameMembers && !state.Shape.HasMembersOf(snapshot.Shape))
         {
             state.WarnOnce($"cannot replay its deleted events, so it uses a snapshot with other members than {StateType.Type.Name} has "
                 + "now, or from before an upgrade: keep their names in the JSON, and fill new ones in ConvertSnapshot "

@@ -60,7 +60,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
 
     public Upgrades Upgrades => upgrades;
 
-    public MutationCheck? Mutations { get; init; }
+    public required MutationCheck Mutations { get; init; }
 
     /// <summary>Null in a test without a host.</summary>
     public CallOrigin? Origin { get; init; }
@@ -96,11 +96,11 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
         _request = message.GetType().Name;
         try
         {
-            Mutations?.Note(_entity.Value);
+            Mutations.BeginTurn(_entity.Value);
             var reply = await LimitAsync(CallHandlerAsync(message)).ConfigureAwait(false);
             End();
             _failure?.Throw();
-            Mutations?.RequireUnchanged(_entity.Value);
+            Mutations.RequireUnchanged(_entity.Value);
             return reply;
         }
         finally
@@ -132,7 +132,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
             ? new Tagged(UnionType.UnwrapRequired(tagged.Payload, nameof(change)), tagged.Tags)
             : UnionType.UnwrapRequired(change);
         using var scope = Enter();
-        Mutations?.RequireUnchanged(_entity.Value);
+        Mutations.RequireUnchanged(_entity.Value);
         output.Record(change);
         try
         {
@@ -150,17 +150,17 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
             _isApplying = false;
         }
 
-        Mutations?.Note(_entity.Value);
+        Mutations.OnApplied(_entity.Value);
     }
 
     public void Erase()
     {
         using var scope = Enter();
-        Mutations?.RequireUnchanged(_entity.Value);
+        Mutations.RequireUnchanged(_entity.Value);
         HasApplied = true;
         _entity.Reset();
         output.Erase();
-        Mutations?.Note(_entity.Value);
+        Mutations.OnApplied(_entity.Value);
     }
 
     public IServiceProvider HandlerServices()

@@ -18,6 +18,7 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
 
     private long _events;
     private long _interval;
+    private long _shape;
     private bool _hasRecovered;
     private bool _canReplay;
 
@@ -27,11 +28,12 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
     {
         var content = start.Snapshot?.Content ?? default;
         _events = recovery.Replayed;
-        _interval = recovery.IsConverted ? 0 : IntervalFor((long)content.Parts * Uploads.PartBytes);
+        _interval = recovery.IsConverted || recovery.HasOutdatedSnapshot ? 0 : IntervalFor((long)content.Parts * Uploads.PartBytes);
         _canReplay = recovery.CanReplay;
+        _shape = recovery.NextShape;
 
         // A refused commit causes another replay, so only the first one asks for a commit.
-        IsOverdue = !_hasRecovered && _events >= Math.Max(LongReplay, _interval);
+        IsOverdue = !_hasRecovered && (recovery.HasOutdatedSnapshot || _events >= Math.Max(LongReplay, _interval));
         _hasRecovered = true;
     }
 
@@ -54,10 +56,11 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
 
         if (loss is not null)
             state.WarnOnce($"cannot replay its deleted events, so it stores a snapshot that changes its state: {loss}");
+        HashTables.Compact(entity.Value, EntityClass.Of(entity.GetType()).Fields);
         replays?.Begin(loss is null ? fresh => fresh.Value = host.Stored.Decode(bytes) : null, bytes.Length);
         InvariantViolation.Require(!bytes.IsEmpty, $"the snapshot after event {last} has no bytes");
         var content = await journal.Events.StoreAsync(bytes).ConfigureAwait(false);
-        return new EntitySnapshot(last, entity.StateVersion, state.Shape.Hash, content);
+        return new EntitySnapshot(last, entity.StateVersion, _shape, content);
     }
 
     private static long IntervalFor(long bytes) => Math.Max(LeastEvents, bytes / BytesPerEvent);

@@ -141,7 +141,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         return new PendingCommit(host, _groups, Address, writer ?? _writer!) { LastEvent = _lastEvent, EarlierErasure = Erasure };
     }
 
-    /// <summary>False when the commit is fenced, and nothing is stored.</summary>
+    /// <summary>False when the commit is fenced or the state is wrong. Nothing is stored then, and the entity needs a load.</summary>
     /// <param name="repeatedAt">The time of the call, if the commit has the receipt of a repetition.</param>
     /// <exception cref="OperationFailedException">Nothing was stored, or with the outcome Unknown, perhaps all.</exception>
     public async Task<bool> TryCommitAsync(PendingCommit changes, long repeatedAt = 0)
@@ -161,6 +161,8 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         commit.Events = await EncodeEventsAsync(changes).ConfigureAwait(false);
         if (hasState)
             commit.Snapshot = await Snapshots.OnCommitAsync(entity.Entity, Journal, changes.Events.Count, last).ConfigureAwait(false);
+        if (commit.Snapshot is not null && !await entity.MatchesEventsAsync(changes, Address.PersistenceId, _lastEvent).ConfigureAwait(false))
+            return false;
 
         var (result, version) = await Journal.CommitAsync(Address.PersistenceId, commit).ConfigureAwait(false);
         if (result is CommitResult.OutboxFull)

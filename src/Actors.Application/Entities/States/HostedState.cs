@@ -4,7 +4,7 @@ using Akka.Event;
 namespace Actors.EntityRuntime;
 
 /// <summary>What one node knows of the state of one class of entities.</summary>
-internal sealed class HostedState(EntityClass entity, StateShape shape, ILoggingAdapter log)
+internal sealed class HostedState(EntityClass entity, StateShape shape, long fingerprint, ILoggingAdapter log)
 {
     /// <summary>The text of an application's exception may differ each time.</summary>
     private const int MaxWarnings = 100;
@@ -15,10 +15,12 @@ internal sealed class HostedState(EntityClass entity, StateShape shape, ILogging
 
     public StateShape Shape => shape;
 
+    /// <summary>The hash in a snapshot that today's code has made of the events.</summary>
+    public long ShapeAndCode { get; } = shape.HashWith(fingerprint);
+
     public SharedObjects Shared { get; } = new(entity);
 
-    /// <summary>True once a handler has refused without an event. Only such a class pays for the cheap undo of that.</summary>
-    public bool HasRefused { get; set; }
+    public ComparisonBudget Comparisons { get; } = new();
 
     /// <summary>Finds out what initial states share. That must happen before any entity of the class applies an event.</summary>
     public void WatchInitial(EntityFactory objects)

@@ -1,7 +1,6 @@
 using System.IO.Hashing;
 using System.Text;
 using Actors.Hosting.NamedTypes;
-using Actors.Sharding;
 using Actors.Typed.RoundTrips;
 
 namespace Actors.EntityRuntime;
@@ -18,9 +17,6 @@ internal sealed class StateShape
         var parts = declared.Select(each => Describe(each, json)).Order(StringComparer.Ordinal).Concat(upgrades?.Names ?? []);
         Hash = HashOf($"JSON {string.Join('|', parts)}");
         LegacyHash = HashOf(DescribeFields(type, seen: []));
-        CanLoseNothing = json.IsStoredAsJson(type)
-            ? KeepsAll(json.ExactShapesOf(type).Of(type), isRepeated: false, seen: [])
-            : DeepEquality.IsScalar(type);
     }
 
     public long Hash { get; }
@@ -28,8 +24,11 @@ internal sealed class StateShape
     /// <summary>The hash in the snapshots of 0.4.0, which nobody has compared with their state.</summary>
     public long LegacyHash { get; }
 
-    /// <summary>True for a type without unwritten fields, comparers, subtypes, and objects that could be in two places.</summary>
-    public bool CanLoseNothing { get; }
+    /// <summary>What a snapshot stores: the hash, with the fingerprint of the code in its lower half.</summary>
+    public long HashWith(long fingerprint) => Hash ^ (uint)fingerprint;
+
+    /// <summary>True for a snapshot with today's members, whatever code has made it.</summary>
+    public bool HasMembersOf(long stored) => (stored ^ Hash) >>> 32 == 0;
 
     private static long HashOf(string text) => (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(text));
 
@@ -63,23 +62,5 @@ internal sealed class StateShape
             return "";
         var fields = new StateFields([]).Of(type).Select(field => $"{field.Name}:{DescribeFields(field.FieldType, seen)}");
         return $"({string.Join(',', fields)})";
-    }
-
-    private static bool KeepsAll(ValueShape? shape, bool isRepeated, HashSet<Type> seen)
-    {
-        if (shape is null || shape.Kind is ShapeKind.Union || shape.Subtypes.Length > 0 || shape.Unwritten.Length > 0)
-            return false;
-        var type = Nullable.GetUnderlyingType(shape.Type) ?? shape.Type;
-        if (shape.Kind is ShapeKind.Converted)
-            return DeepEquality.IsScalar(type) || (type.IsValueType && StateFields.IsOfPlatform(type));
-
-        var hasIdentity = !type.IsValueType && !(FieldWatch.IsImmutable(type) && ObjectGraph.IsComparedByValue(type));
-        var mayBeInTwoPlaces = isRepeated || !seen.Add(type);
-        var mayHaveComparer = shape.IsUnordered || type.IsInterface;
-        if ((hasIdentity && mayBeInTwoPlaces) || mayHaveComparer)
-            return false;
-        return shape.Kind is ShapeKind.Sequence
-            ? StateFields.IsOfPlatform(type) && KeepsAll(shape.Element, isRepeated: true, seen)
-            : shape.Restored.All(member => KeepsAll(member.Shape, isRepeated, seen));
     }
 }

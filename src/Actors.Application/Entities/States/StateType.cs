@@ -7,9 +7,6 @@ namespace Actors.EntityRuntime;
 /// <summary>What reflection tells of the state of an entity.</summary>
 internal sealed class StateType(Type type)
 {
-    private readonly ConstructorInfo? _constructor =
-        Array.Find(type.GetConstructors(), constructor => constructor.GetParameters().All(parameter => parameter.IsOptional));
-
     private readonly Type[] _immutable =
         Array.FindAll(UnionType.CasesOf(type), each => !each.IsAbstract && each != typeof(object) && FieldWatch.IsImmutable(each));
 
@@ -18,7 +15,11 @@ internal sealed class StateType(Type type)
     /// <summary>The runtime sees a union only as its case.</summary>
     public Type[] Cases { get; } = UnionType.CasesOf(type);
 
-    public bool CanCreate => !UnionType.Is(type) && (_constructor is not null || type.IsValueType);
+    /// <summary>The one that needs no arguments, or null.</summary>
+    public ConstructorInfo? Constructor { get; } =
+        Array.Find(type.GetConstructors(), constructor => constructor.GetParameters().All(parameter => parameter.IsOptional));
+
+    public bool CanCreate => !UnionType.Is(type) && (Constructor is not null || type.IsValueType);
 
     public bool Holds(Type value) => Array.Exists(Cases, value.IsAssignableTo);
 
@@ -26,5 +27,5 @@ internal sealed class StateType(Type type)
     public bool IsImmutable(object state) => _immutable.Contains(state.GetType());
 
     public object Create() =>
-        _constructor?.Invoke([.. _constructor.GetParameters().Select(_ => Type.Missing)]) ?? Activator.CreateInstance(type)!;
+        Constructor?.Invoke([.. Constructor.GetParameters().Select(_ => Type.Missing)]) ?? Activator.CreateInstance(type)!;
 }

@@ -42,6 +42,7 @@ internal sealed class Knobs
 
     public TaskCompletionSource Go { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    [TrustedCode]
     public void CountApply() => Interlocked.Increment(ref _applied);
 }
 

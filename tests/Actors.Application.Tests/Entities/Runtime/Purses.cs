@@ -67,8 +67,10 @@ internal sealed class FieldOfTheClass : Purse
     }
 }
 
+/// <summary>It vouches wrongly, so only a replay finds its mistake.</summary>
 internal sealed class Forgetful : Purse
 {
+    [TrustedCode]
     protected override Money Apply(Money state, object change)
     {
         state.Stamp = Guid.NewGuid();

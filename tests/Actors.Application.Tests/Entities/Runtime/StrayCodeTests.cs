@@ -1,10 +1,11 @@
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Typed;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Application.Tests.Durable;
 
-/// <summary>Code that a handler does not await ends no process, and loses nothing in silence.</summary>
+/// <summary>Code that a handler does not await, and that the start has let pass, ends no process and loses nothing in silence.</summary>
 [Gate]
 public sealed class StrayCodeTests : NotebookTest
 {
@@ -54,9 +55,9 @@ public sealed class StrayCodeTests : NotebookTest
     {
         protected override Notes Initial => new([]);
 
+        [TrustedCode]
         public Notes Handle(Script request)
         {
-            // A lambda that captures only the entity is one of its methods, and already fails the start.
             var go = knobs.Go.Task;
             var pause = Task.Delay(20);
             switch (request.Steps.Split(' '))

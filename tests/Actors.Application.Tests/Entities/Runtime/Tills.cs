@@ -57,6 +57,7 @@ public sealed class Till : Entity<TillState, TillEffect>.WithEvents<TillEvent>,
     IHandles<OpenTill, TillState>, IHandles<Look, TillState>, IHandles<Sell, Verdict>, IHandles<Spread, Verdict>, IHandles<TillMessage>
 {
     /// <summary>Counts for the one till with the id "counted".</summary>
+    [Derived]
     public static int Applied { get; private set; }
 
     protected override TillState Initial => new Shut();

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Actors.EntityRuntime;
 using Actors.Persistence.EntityStore;
 using Actors.Replication.Operations;
+using Actors.Typed;
 
 namespace Actors.Application.Tests.Durable;
 
@@ -117,22 +118,28 @@ public sealed class EntityStateTests : NotebookTest
         Assert.Equal(990, await Book().Ask(Look));
     }
 
-    [Fact]
-    public async Task A_snapshot_of_the_former_release_stays_valid_for_a_state_that_can_lose_nothing()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_snapshot_without_a_fingerprint_costs_one_replay_even_if_the_entity_is_only_read(bool hasLegacyHash)
     {
         await StartAsync();
         var lines = await RunAsync("times 100 record #");
-        await StoreLegacySnapshotAsync<Notebook>("book-ann", (await StartOfAsync("book-ann")).Snapshot!.Content);
+        var current = (await StartOfAsync("book-ann")).Snapshot!;
+        await StoreLegacySnapshotAsync<Notebook>("book-ann", current.Content, hasLegacyHash);
         Knobs = new Knobs();
 
         await StartAsync();
+        Assert.Equal(lines, await RunAsync());
+        await Eventually.TrueAsync("it is replaced", async () => (await StartOfAsync("book-ann")).Snapshot!.Shape == current.Shape);
+        await StartAsync();
 
         Assert.Equal(lines, await RunAsync());
-        Assert.Equal(0, Knobs.Applied);
+        Assert.Equal(100, Knobs.Applied);
     }
 
     [Fact]
-    public async Task A_snapshot_of_the_former_release_is_replaced_by_the_events_for_any_other_state()
+    public async Task A_snapshot_of_the_former_release_that_has_lost_a_member_is_replaced_by_the_events()
     {
         await StartAsync<Hiding>();
         await Book().Ask(new PayIn(1, Times: 100));
@@ -164,7 +171,7 @@ public sealed class EntityStateTests : NotebookTest
 
     private Task<EntityStart> StartOfAsync(string id) => Journal.Unchecked[0].Entities.ReadStartAsync(id);
 
-    private async Task StoreLegacySnapshotAsync<TEntity>(string id, Content content)
+    private async Task StoreLegacySnapshotAsync<TEntity>(string id, Content content, bool hasLegacyHash = true)
     {
         var start = await StartOfAsync(id);
         var shape = EntityHost.Of(App.System).StateOf(new HostedClass("books", EntityClass.Of(typeof(TEntity)))).Shape;
@@ -173,7 +180,7 @@ public sealed class EntityStateTests : NotebookTest
             PersistenceId = System.Text.Encoding.UTF8.GetBytes(id),
             Head = start.Head,
             Highest = start.Highest,
-            Snapshot = new EntitySnapshot(start.Highest, Version: 1, shape.LegacyHash, content),
+            Snapshot = new EntitySnapshot(start.Highest, Version: 1, hasLegacyHash ? shape.LegacyHash : shape.Hash, content),
         };
         Assert.Equal(CommitResult.Stored, (await Journal.Unchecked[0].Entities.CommitAsync(id, commit)).Result);
     }
@@ -200,6 +207,7 @@ public sealed class EntityStateTests : NotebookTest
     {
         private static readonly Money Default = new();
 
+        [TrustedCode]
         protected override Money Apply(Money state, object change) => base.Apply(Default, change);
     }
 

@@ -26,6 +26,7 @@ internal abstract class KindEntity<TState>(Knobs knobs) : Entity<TState>, IHandl
 {
     protected override int Version => knobs.Version;
 
+    [TrustedCode]
     public async Task<string> HandleAsync(Step request)
     {
         if (request.Style is Style.InAsyncVoid)

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Actors.EntityRuntime;
 
@@ -34,24 +33,9 @@ public sealed class StateShapeTests
         new StateShape(typeof(object), [typeof(Plain)], StateJson.Default).Hash,
         new StateShape(typeof(object), [typeof(Renamed)], StateJson.Default).Hash);
 
-    [Theory]
-    [InlineData(typeof(Plain), true)]
-    [InlineData(typeof(Box<string[]>), true)]
-    [InlineData(typeof(Box<ImmutableList<Plain>>), true)]
-    [InlineData(typeof(Box<Direction?>), true)]
-    [InlineData(typeof(WithHidden), false)]
-    [InlineData(typeof(Box<HashSet<string>>), false)]
-    [InlineData(typeof(Box<List<List<long>>>), false)]
-    [InlineData(typeof(Box<Payment>), false)]
-    [InlineData(typeof(Tree), false)]
-    public void Only_a_type_without_hidden_members_comparers_and_shared_objects_can_lose_nothing(Type type, bool expected) =>
-        Assert.Equal(expected, ShapeOf(type).CanLoseNothing);
-
     private static StateShape ShapeOf(Type type) => new(type, [type], StateJson.Default);
 
     private sealed record Box<T>(T Value);
-
-    private sealed record Tree(List<Tree> Children);
 
     private sealed record Plain(long Cents);
 

@@ -1,4 +1,5 @@
 using Actors.Simulator;
+using Actors.Typed;
 using Akka.Actor;
 
 namespace Actors.SimulatedBank;
@@ -43,6 +44,7 @@ public sealed class Witness(Action<string> log)
     /// <summary>Called with the node of a <see cref="Shop"/> whose handler has its answer from the till.</summary>
     public Action<SimulatedNode>? OnDebit { get; set; }
 
+    [TrustedCode]
     public void Require(bool holds, string property, string detail)
     {
         if (holds || Violation is not null)

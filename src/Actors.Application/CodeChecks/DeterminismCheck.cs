@@ -1,0 +1,154 @@
+using System.CodeDom.Compiler;
+using System.Reflection;
+using Actors.Typed;
+using Actors.Typed.RoundTrips;
+
+namespace Actors;
+
+/// <summary>Finds code that must not run again or elsewhere: clocks, random numbers, new ids, and writes to shared objects.</summary>
+/// <remarks>The <i>origin</i> of a value is the static field or the service through which the code has reached it; usually null.</remarks>
+internal sealed class DeterminismCheck(CodeWalk walk)
+{
+    /// <summary>The origins of the results, by the method and the arguments that have one.</summary>
+    private readonly Dictionary<(MethodBase Method, string Shared, bool IsInitializer), FieldInfo?> _results = [];
+
+    private readonly HashSet<FieldInfo> _initialized = [];
+    private readonly List<string> _effects = [];
+    private readonly List<string> _casts = [];
+
+    /// <summary>An initializer runs once, so it may fill its fields.</summary>
+    private bool _isInInitializer;
+
+    /// <summary>The mistakes and their fixes. Usually none.</summary>
+    /// <param name="cure">Follows the calls, with what they cause and what to do.</param>
+    public static IEnumerable<string> FlawsOf(CodeWalk walk, IEnumerable<MethodBase> roots, string cure)
+    {
+        var check = new DeterminismCheck(walk);
+        foreach (var root in roots.Where(root => walk.IsOfApplication(root.DeclaringType)))
+            check.Visit(root, arguments: []);
+        if (check._effects.Count > 0)
+            yield return $"{string.Join(" and ", check._effects.Distinct())}, {cure}, or vouch for the method with [TrustedCode]";
+        foreach (var method in check._casts.Distinct())
+            yield return $"{method} casts a double or float to decimal, which .NET 11 has changed: call RoundedDecimal.Of for the old value";
+    }
+
+    /// <remarks>The code of a source generator, such as that for JSON or logging, fills caches.</remarks>
+    private static bool IsTrusted(MethodBase method) =>
+        CodeWalk.Has<TrustedCodeAttribute>(method)
+        || method.IsDefined(typeof(GeneratedCodeAttribute), inherit: false)
+        || method.DeclaringType!.IsDefined(typeof(GeneratedCodeAttribute), inherit: false);
+
+    // The compiler keeps lambdas in static fields.
+    private static bool IsCache(FieldInfo field) => CodeWalk.IsGenerated(field.DeclaringType!) || CodeWalk.Has<DerivedAttribute>(field);
+
+    private static string NameOf(MethodBase callee) => callee.IsConstructor
+        ? $"new {callee.DeclaringType!.Name}()"
+        : CodeWalk.NameOf(callee);
+
+    private FieldInfo? Visit(MethodBase method, FieldInfo?[] arguments)
+    {
+        var key = (method, string.Concat(arguments.Select(origin => origin is null ? '-' : '+')).TrimEnd('-'), _isInInitializer);
+        if (_results.TryAdd(key, null) && !IsTrusted(method))
+            _results[key] = Scan(method, walk.Read(method).Instructions, arguments);
+        return _results[key];
+    }
+
+    private FieldInfo? Scan(MethodBase method, List<IlInstruction> code, FieldInfo?[] arguments)
+    {
+        Dictionary<IlInstruction, FieldInfo?> origins = [];
+        foreach (var each in code)
+        {
+            var inputs = Array.ConvertAll(each.Inputs, OriginOf);
+            CheckCall(method, each);
+            CheckWrite(method, each, inputs.FirstOrDefault());
+            if (each is { Kind: "ldfld" or "ldflda" or "ldsfld" or "ldsflda", Operand: FieldInfo field } && !LibraryCalls.IsOnlyReported(each))
+                VisitInitializer(field);
+            var result = VisitTargets(each, inputs);
+            origins[each] = each.Kind is "ldarg" ? arguments.ElementAtOrDefault(each.Slot) : result ?? PassedOn(each, inputs.FirstOrDefault());
+        }
+
+        return OriginOf([.. code.Where(each => each.Kind is "ret")]);
+
+        // A value that is shared on only one path may be written only on the other.
+        FieldInfo? OriginOf(IlInstruction[] makers) =>
+            makers.Length > 0 && Array.TrueForAll(makers, maker => origins.GetValueOrDefault(maker) is not null) ? origins[makers[0]] : null;
+    }
+
+    private FieldInfo? VisitTargets(IlInstruction each, FieldInfo?[] inputs)
+    {
+        if (each.Callee is { } callee && walk.IsOfApplication(callee.DeclaringType) && IsTrusted(callee))
+            return null;
+        FieldInfo?[] arguments = each switch
+        {
+            { Kind: "newobj" } => [null, .. inputs],
+            { Callee: not null } => inputs,
+            _ => [],
+        };
+        var isOwnConstructor = each.Callee is ConstructorInfo && walk.Classes.Contains(each.Callee.DeclaringType);
+        return isOwnConstructor ? null : walk.TargetsOf(each).Select(target => Visit(target, arguments)).ToList().FirstOrDefault();
+    }
+
+    private void VisitInitializer(FieldInfo field)
+    {
+        if (!_initialized.Add(field) || IsCache(field))
+            return;
+        var wasInInitializer = _isInInitializer;
+        _isInInitializer = true;
+        foreach (var (constructor, code) in walk.InitializersAround(field))
+        {
+            if (field.Equals(code[^1].Operand) && !IsTrusted(constructor))
+                Scan(constructor, code, arguments: []);
+        }
+
+        _isInInitializer = wasInInitializer;
+    }
+
+    // The value of a struct is a copy, and its address is not.
+    private FieldInfo? PassedOn(IlInstruction each, FieldInfo? first) => each switch
+    {
+        { Kind: "ldsfld" or "ldfld", Operand: FieldInfo { FieldType.IsValueType: true } } => null,
+        { Kind: "ldsfld" or "ldsflda", Operand: FieldInfo field } => walk.IsOfApplication(field.DeclaringType) && !IsCache(field) ? field : null,
+        { Kind: "ldfld", Operand: FieldInfo field } when walk.IsService(field) => field,
+        { Kind: "ldfld" or "ldflda", Operand: FieldInfo field } => first is null || IsCache(field) ? null : first,
+        { Kind: "ret" or "castclass" or "isinst" or "ldelema" } or { Code.Name: "ldelem.ref" } => first,
+        { Callee.Name: "GetService" or "GetRequiredService" } => first,
+        { Callee: MethodInfo { IsSpecialName: true, IsStatic: false, ReturnType.IsValueType: false } getter } =>
+            walk.IsOfApplication(getter.DeclaringType) ? null : first,
+        _ => null,
+    };
+
+    // As in 'Instance => field ??= new()'. Without parameters, no event can get into the field.
+    private bool IsFilledLazily(FieldInfo field, MethodBase method)
+    {
+        var users = walk.Read(method).Instructions.Where(each => field.Equals(each.Operand)).SelectMany(load => load.Users);
+        var testsForNull = !field.FieldType.IsValueType && users.Any(user => user.Kind is "brtrue" or "brfalse" or "ceq" or "cgt");
+        return testsForNull && method.GetParameters() is [];
+    }
+
+    private void CheckCall(MethodBase method, IlInstruction each)
+    {
+        if (each.Operand is not MethodBase callee || walk.IsOfApplication(callee.DeclaringType))
+            return;
+        if (LibraryCalls.Varies(callee) && !LibraryCalls.IsOnlyReported(each))
+            _effects.Add($"{CodeWalk.NameOf(method)} calls {NameOf(callee)}");
+        if (LibraryCalls.IsDecimalCast(callee) && !LibraryCalls.IsOnlyReported(each))
+            _casts.Add(CodeWalk.NameOf(method));
+    }
+
+    private void CheckWrite(MethodBase method, IlInstruction each, FieldInfo? receiver)
+    {
+        var changed = each switch
+        {
+            { Kind: "stsfld", Operand: FieldInfo field } => IsCache(field) || IsFilledLazily(field, method) ? null : field,
+            _ when receiver is null => null,
+            { Kind: "stfld", Operand: FieldInfo field } => IsCache(field) || IsFilledLazily(field, method) ? null : receiver,
+            { Kind: "stelem" or "stind" or "stobj" or "initobj" } => receiver,
+            { Callee: { } callee } when !walk.IsOfApplication(callee.DeclaringType) && LibraryCalls.Changes(callee) => receiver,
+            _ => null,
+        };
+        if (changed is null || _isInInitializer)
+            return;
+        var subject = changed.IsStatic ? $"the static {changed.DeclaringType!.Name.Split('`')[0]}." : "the service ";
+        _effects.Add($"{CodeWalk.NameOf(method)} changes {subject}{StateFields.NameOf(changed)}");
+    }
+}

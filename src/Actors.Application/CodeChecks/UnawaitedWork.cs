@@ -1,0 +1,77 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Actors.Typed;
+
+namespace Actors;
+
+/// <summary>Finds work of an entity that calls <c>Record</c> or the like, and that its handler does not wait for.</summary>
+/// <remarks>The runtime learns of such a task only when it continues. The caller has its reply by then.</remarks>
+internal sealed class UnawaitedWork(CodeWalk walk)
+{
+    private static readonly string[] Writes = ["Record", "Send", "Schedule", "Cancel", "Emit", "Erase"];
+    private static readonly Type[] Starters = [typeof(Timer), typeof(ThreadPool), typeof(Thread)];
+
+    /// <summary>The mistakes and their fixes. Usually none.</summary>
+    public IEnumerable<string> Flaws()
+    {
+        var written = walk.OwnMethods().Where(method => !CodeWalk.IsGenerated(method) && !CodeWalk.IsGenerated(method.DeclaringType!));
+        return walk.From(written, IsChecked).Select(FindIn).OfType<string>().Distinct();
+    }
+
+    private static bool IsWrite(MethodBase? method) =>
+        method is not null && method.DeclaringType!.Assembly == typeof(DurableEntity).Assembly
+        && method.DeclaringType.IsAssignableTo(typeof(DurableEntity)) && Writes.Contains(method.Name);
+
+    private static bool GivesTask(IlInstruction each) => each.Callee switch
+    {
+        MethodInfo method => LibraryCalls.HasTask(method.ReturnType),
+        { DeclaringType: var created } => LibraryCalls.HasTask(created) && !created!.IsAssignableTo(typeof(Delegate)),
+        null => false,
+    };
+
+    // A task that is stored, returned or passed on counts as awaited, because other code may do that.
+    private bool IsAwaited(IlInstruction task) => task.Users.Exists(user => user switch
+    {
+        { Callee.Name: "Await" or "get_Result" } => true,
+        { Callee: { } callee } when walk.IsOfApplication(callee.DeclaringType) => true,
+        _ when GivesTask(user) => IsAwaited(user),
+        { Callee.IsSpecialName: true, Callee.IsConstructor: false } => user.Callee.Name.StartsWith("set_", StringComparison.Ordinal),
+        { Callee.Name: "Count" or "Any" } => user.Inputs.Length > 1,
+
+        // A build for debugging keeps each local of an async method in a field.
+        { Kind: "stfld", Operand: FieldInfo local } when local.Name.Contains(">5__", StringComparison.Ordinal) =>
+            walk.Read(local.DeclaringType!.GetMethod("MoveNext", CodeWalk.Declared)!).Instructions
+                .Exists(each => each.Kind is "ldfld" or "ldflda" && local.Equals(each.Operand)),
+        _ => true,
+    });
+
+    /// <summary>Only the class itself can call its protected methods.</summary>
+    private bool IsChecked(MethodBase method) => walk.IsOwn(method.DeclaringType) && !CodeWalk.Has<TrustedCodeAttribute>(method);
+
+    private string? FindIn(CompiledMethod compiled)
+    {
+        const string Cure = "so it would be lost after the reply: implement IHandlesAsync, and await each task";
+        var method = compiled.Method;
+        var isAsyncVoid = method is MethodInfo { ReturnType.Name: "Void" } && method.IsDefined(typeof(AsyncStateMachineAttribute));
+        if (isAsyncVoid && CodeWalk.IsGenerated(method) && FindWrite([method]) is { } inLambda)
+            return $"{CodeWalk.NameOf(method)} calls {inLambda} in an async lambda that returns no task, {Cure}";
+        foreach (var each in compiled.Instructions)
+        {
+            var isLeftBehind = GivesTask(each) ? !IsAwaited(each) : Starters.Contains(each.Callee?.DeclaringType);
+            if (isLeftBehind && FindWrite(walk.TargetsOf(each).Concat(LambdasOf(each))) is { } write)
+                return $"{CodeWalk.NameOf(method)} does not await the work that calls {write}, {Cure}";
+        }
+
+        return null;
+    }
+
+    private IEnumerable<MethodBase> LambdasOf(IlInstruction call) =>
+        from maker in call.Inputs.SelectMany(makers => makers)
+        where maker is { Kind: "newobj", Inputs: [_, [{ Kind: "ldftn" or "ldvirtftn" }]] }
+        from target in walk.TargetsOf(maker.Inputs[1][0])
+        select target;
+
+    private string? FindWrite(IEnumerable<MethodBase> roots) =>
+        walk.From(roots, IsChecked).SelectMany(method => method.Instructions).Select(each => each.Operand as MethodBase)
+            .FirstOrDefault(IsWrite)?.Name;
+}

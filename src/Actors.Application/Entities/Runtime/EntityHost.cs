@@ -115,7 +115,7 @@ internal sealed class EntityHost
 
     public IgnoredSnapshots? IgnoredSnapshots { get; }
 
-    /// <summary>True in tests and in development, where the checks of each turn are worth their time.</summary>
+    /// <summary>True in tests and in development, where a replay of each write is worth its time.</summary>
     public required bool ChecksStates { get; init; }
 
     public ILoggingAdapter Log { get; }
@@ -187,6 +187,6 @@ internal sealed class EntityHost
     {
         var state = entity.State;
         var shape = new StateShape(state.Type, _named.Keys.Where(state.Holds).Union(state.Cases), Json, Upgrades);
-        return new HostedState(entity, shape, Log);
+        return new HostedState(entity, shape, entity.FingerprintWith(Upgrades), Log);
     }
 }

@@ -19,6 +19,7 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
 
     private long _events;
     private long _interval;
+    private long _shape;
     private bool _hasRecovered;
     private bool _needsSnapshot;
 
@@ -28,11 +29,12 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
     {
         var content = start.Snapshot?.Content ?? default;
         _events = recovery.Replayed;
-        _interval = recovery.IsConverted ? 0 : IntervalFor((long)content.Parts * Uploads.PartBytes);
+        _interval = recovery.IsConverted || recovery.HasOutdatedSnapshot ? 0 : IntervalFor((long)content.Parts * Uploads.PartBytes);
         _needsSnapshot = recovery.NeedsSnapshot;
+        _shape = recovery.NextShape;
 
         // A refused commit causes another replay, so only the first one asks for a commit.
-        IsOverdue = !_hasRecovered && _events >= Math.Max(LongReplay, _interval);
+        IsOverdue = !_hasRecovered && (recovery.HasOutdatedSnapshot || _events >= Math.Max(LongReplay, _interval));
         _hasRecovered = true;
     }
 
@@ -55,11 +57,12 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
             return null;
         }
 
+        HashTables.Compact(entity.Value, EntityClass.Of(entity.GetType()).Fields);
         _needsSnapshot = false;
         replays?.Begin(fresh => fresh.Value = host.Stored.Decode(bytes), bytes.Length);
         InvariantViolation.Require(!bytes.IsEmpty, $"the snapshot after event {last} has no bytes");
         var content = await journal.Events.StoreAsync(bytes).ConfigureAwait(false);
-        return new EntitySnapshot(last, entity.StateVersion, state.Shape.Hash, content);
+        return new EntitySnapshot(last, entity.StateVersion, _shape, content);
     }
 
     private static long IntervalFor(long bytes) => Math.Max(LeastEvents, bytes / BytesPerEvent);

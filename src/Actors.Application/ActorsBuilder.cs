@@ -196,6 +196,7 @@ public sealed class ActorsBuilder
         if (UnionPatterns.WhyNeverMatched(new CodeWalk(typeof(TProjection))) is { } mistake)
             throw new ConfigurationException($"the projection '{name}': {mistake}");
         MachineDeterminism.RequireSameOnAllReplicas(name, typeof(TProjection));
+        MachineFields.RequireNoState(name, typeof(TProjection));
         Features.Add(_ => new ProjectionFeature<TProjection>(name, source ?? Source.All, settings));
         return AddNamedTypes(typeof(TProjection).Assembly);
     }
@@ -208,6 +209,7 @@ public sealed class ActorsBuilder
         where TMachine : class, IStateMachine
     {
         MachineDeterminism.RequireSameOnAllReplicas(name, typeof(TMachine));
+        MachineFields.RequireNoState(name, typeof(TMachine));
         NodeSteps.Add((node, services) => HostedMachines<TMachine>.Instance.AddGroup(node, services, name, with));
         return this;
     }
@@ -220,6 +222,7 @@ public sealed class ActorsBuilder
         where TMachine : class, IStateMachine
     {
         MachineDeterminism.RequireSameOnAllReplicas(name, typeof(TMachine));
+        MachineFields.RequireNoState(name, typeof(TMachine));
         NodeSteps.Add((node, services) => HostedMachines<TMachine>.Instance.AddKeyspace(node, services, name, with));
         return this;
     }

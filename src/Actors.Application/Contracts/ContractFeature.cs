@@ -91,6 +91,7 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
 
     private async Task AdmitAsync(ClusterNode node, CancellationToken stop)
     {
+        TypeLosses.RequireComparersKept(Own, declared);
         _watch = new MisreadWatch(Own, _log);
         Gate.LaterMembers = new LaterMembers(Own, _parts.System.Name, () => node.Metadata);
         PartialReads.LaterMembers = Gate.LaterMembers;

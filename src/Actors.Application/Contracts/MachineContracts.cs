@@ -20,6 +20,7 @@ internal static class MachineContracts
         var type = machine.GetType();
         if (machine is IMayRunOnce { RunsOnce: false } && MachineDeterminism.WhyReplicasDiffer(group, type) is { } reason)
             throw new UnsupportedTypeException(reason);
+        MachineFields.RequireNoState(group, type);
         var collections = CollectionsOf(type).ToList();
         var stored = collections.SelectMany(each => each.Method.GetGenericArguments());
         RequireSupported(group, [command, machine.ReplyType, effect, .. stored], ShapesOf(codec));
@@ -49,7 +50,7 @@ internal static class MachineContracts
     {
         foreach (var type in types.OfType<Type>().Where(each => !each.ContainsGenericParameters))
         {
-            if (shapes?.WhyUnsupported(type) is { } reason)
+            if (shapes is not null && (shapes.WhyUnsupported(type) ?? TypeLosses.FirstWithin(type, shapes)) is { } reason)
                 throw new UnsupportedTypeException($"the state machine of '{group}' cannot use {type.Name}: {reason}");
         }
     }

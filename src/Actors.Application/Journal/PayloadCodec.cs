@@ -125,7 +125,7 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, Declarations decl
         }
 
         var value = id == ByType ? ReadByType(bytes, manifest.Split('\n')) : system.Serialization.Deserialize(bytes, id, manifest);
-        _contracts?.RequireWhole(value);
+        contracts?.RequireWhole(value);
         return value;
     }
 

@@ -21,8 +21,8 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
 
     /// <summary>True when only the leader runs the commands, and all replicas install their changes. A group cannot switch back.</summary>
     /// <remarks>
-    /// The code may then use clocks and random numbers, and its logic may change with each release. It must keep no state in fields,
-    /// because queries go to another instance. A command runs again if its leader fails before the commit.
+    /// The code may then use clocks and random numbers, and its logic may change with each release. Queries go to another instance.
+    /// A command runs again if its leader fails before the commit.
     /// The caller gets the type and message of any exception. A failure of the store, a full outbox or too large a change ends the
     /// command even if it is caught. Register the class itself: inside another state machine, it takes its replica out of service.
     /// </remarks>

@@ -136,7 +136,7 @@ public sealed class LaterMemberTests : IAsyncLifetime
         await Cluster.StopAsync(again);
 
         var last = await StartAsync(Old);
-        await IHostedNode.Of(last.System).Node.Root!.Table.ChangeAsync(copy =>
+        await HostParts.Of(last.System).Host.Node.Root!.Table.ChangeAsync(copy =>
             ContractRows.In(copy).Where(kept => kept.Shape.Contains("Tip") || kept.Shape.Contains("Phone")).Select(ContractRows.TombstoneOf));
         Assert.Equal("400", await CallAsync(last, Old, "PayAsync", "ann"));
         Assert.Equal("Customer { Visits = 4 }", await CallAsync(last, Old, "VisitAsync", "ann"));

@@ -48,7 +48,7 @@ public sealed class ReplaceStateCommandTests
         Assert.Equal((10, 11), (await GroupOf("refunds").SubmitAsync(0), await GroupOf("copy").SubmitAsync(0)));
 
         Task UntilHealthAsync(HealthStatus status, string line) => new Poller(TimeSpan.FromMinutes(1), intervalMs: 50).UntilAsync(
-            () => Task.WhenAll(nodes.Select(node => ReplicationHealth.Ready(node.Service<ActorSystem>()))),
+            () => Task.WhenAll(nodes.Select(node => HostParts.Of(node.Service<ActorSystem>()).Health.ReadyAsync())),
             all => all.All(health => health.Status == status && $"{health.Description}".Contains(line, StringComparison.Ordinal)));
 
         TypedGroup<int, long> GroupOf(string name) => new(n1.Service<IReplication>().Group(new GroupId(name)));

@@ -52,7 +52,7 @@ internal sealed class MessageCodec(ExtendedActorSystem system, Declarations decl
     }
 
     /// <inheritdoc cref="IComparesContracts.RequireWhole"/>
-    public void RequireWhole(object message) => _contracts?.RequireWhole(message);
+    public void RequireWhole(object message) => contracts?.RequireWhole(message);
 
     /// <summary>Tells the cluster that values with the name of this one may wait in the journal.</summary>
     public void NoteWaiting(ReadOnlyMemory<byte> bytes)

@@ -114,7 +114,7 @@ public sealed class ProductionStateTests : NotebookTest
     private Task<EntityStart> StartOfAsync(string id = "books|ann") =>
         Journal.Unchecked[Journal.IndexOf(id)].Entities.ReadStartAsync(id);
 
-    private HostedState StateOf<TEntity>() => EntityHost.Of(App.System).StateOf(new HostedClass("books", EntityClass.Of(typeof(TEntity))));
+    private HostedState StateOf<TEntity>() => HostParts.Of(App.System).Entities.StateOf(new HostedClass("books", EntityClass.Of(typeof(TEntity))));
 
     [Name("line-toggle")]
     internal sealed record Toggle(int[] Guests) : IRequest<string>;

@@ -13,7 +13,7 @@ internal sealed class FieldChanges(CodeWalk walk)
 
     /// <summary>What these methods and their callees change. A constructor of the class only fills a new object.</summary>
     public IEnumerable<FieldInfo> From(IEnumerable<MethodBase> roots) => walk
-        .From(roots, follows: method => !method.IsConstructor || !walk.IsOwn(method.DeclaringType))
+        .From(roots, follows: method => !method.IsConstructor || !walk.Classes.Contains(method.DeclaringType))
         .SelectMany(each => EffectsOf(each.Method).Changed)
         .OfType<FieldInfo>();
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Actors.Backups;
 using Actors.Clustering;
 using Actors.Replication;
@@ -10,6 +11,7 @@ namespace Actors.Contracts;
 /// <param name="metadata">Gives this node's present copy of the metadata.</param>
 internal sealed class LaterMembers(IReadOnlyList<Contract> own, string application, Func<RootCopy> metadata) : ILaterMembers
 {
+    private readonly HashSet<string> _texts = [.. own.Select(contract => contract.Text)];
     private volatile Successors _known = new(RootCopy.Empty, []);
 
     public string? WhyPartial(Type type, ReadOnlySpan<byte> json)
@@ -39,17 +41,20 @@ internal sealed class LaterMembers(IReadOnlyList<Contract> own, string applicati
         if (ReferenceEquals(known.Copy, copy))
             return known;
 
-        // A contract without defaults is of 0.5.0, where a program could return to an earlier one to remove a member.
         var versions = ContractAdmission.KeptIn(copy, application).ToLookup(kept => kept.Name);
         var successors =
             from contract in own
-            from later in versions[contract.Name].SkipWhile(kept => kept.Shape != contract.Text).Skip(1)
-            where later.Defaults is not null
+            from later in AfterOwn([.. versions[contract.Name]])
+            where later.Defaults is not null        // in 0.5.0, a program could return to an earlier contract to remove a member
             group new Successor(contract.Root.Schema, later) by contract.Type;
         known = new Successors(copy, successors.ToDictionary(ofType => ofType.Key, ofType => ofType.ToList()));
         _known = known;
         return known;
     }
+
+    // A program may read one collection with two types.
+    private List<KeptContract> AfterOwn(List<KeptContract> versions) =>
+        versions.FindLastIndex(kept => _texts.Contains(kept.Shape)) is >= 0 and var last ? versions[(last + 1)..] : [];
 
     private sealed record Successors(RootCopy Copy, Dictionary<Type, List<Successor>> ByType);
 
@@ -67,8 +72,7 @@ internal sealed class LaterMembers(IReadOnlyList<Contract> own, string applicati
         private static Schema? PartOf(Schema schema, string name) => schema.Parts.Find(part => part.Name == name)?.Schema;
 
         private static bool KeepsUnknownMembers(Schema own) =>
-            own.Parts.Find(part => part.Property is not null)?.Property!.Options.GetTypeInfo(own.Type!).Properties
-                .Any(property => property.IsExtensionData) is true;
+            own.Type?.GetMembers().Any(member => member.IsDefined(typeof(JsonExtensionDataAttribute), inherit: true)) is true;
 
         private string? Find(JsonElement value, Schema? own, Schema? later)
         {

@@ -14,6 +14,7 @@ namespace Actors.Application.Tests.Contracts;
 public sealed class LaterMemberTests : IAsyncLifetime
 {
     private const string Shop = """
+        using Actors.Persistence.Projections;
         [Name("tipping")] public record Pay(int Sum/*, int Tip = 0*/) : IRequest<long>;
         [Name("tipped")] public record Paid(int Cents/*, int Tip = 0*/);
         [Name("tip-state")] public record OrderState(long Total);
@@ -46,8 +47,19 @@ public sealed class LaterMemberTests : IAsyncLifetime
             }
         }
 
+        public class Takings : StateMachine<Paid, long>, IProjection<Order, Paid>
+        {
+            protected override bool RunsOnce => true;
+            public Paid CommandOf(ProjectedEvent change) => change.Event as Paid;
+            protected override long Apply(Paid paid) => Counter("all").Add(paid.Cents);
+        }
+
         public static class Program
         {
+            public static void Project(ActorsBuilder shop) =>
+                shop.AddProjection<Takings>("takings", settings: new() { OnFailure = OnFailure.Skip, Retries = 0 });
+            public static async Task<string> TakingsAsync(IServiceProvider all, string id, string added, TimeSpan timeout) =>
+                $"{await all.GetService<TypedGroup<Paid, long>>().SubmitAsync(new Paid(0), timeout: timeout)}";
             public static void Declare(ActorsBuilder shop) => shop.AddEntity<Order>("orders", shards: 2).AddGroup<Customers>("customers");
             public static async Task<string> PayAsync(IServiceProvider all, string id, string tip, TimeSpan timeout) =>
                 $"{await all.GetService<Entities<IOrder>>()[id].Ask(new Pay(100/*, int.Parse(tip ?? "0")*/), timeout)}";
@@ -96,18 +108,19 @@ public sealed class LaterMemberTests : IAsyncLifetime
         var old = CompiledCode.ContractsOf(Release(Kinds, isNext: false).GetType("Root")!)[0];
         var next = CompiledCode.ContractsOf(Release(Kinds, isNext: true).GetType("Root")!)[0];
 
-        Assert.Equal(part, WhyPartial(KeptOf(old), KeptOf(next))?.Split(" has ")[1].Split(',')[0]);
-        Assert.Null(WhyPartial(KeptOf(next), KeptOf(old)));     // the member was removed
-        Assert.Null(WhyPartial(KeptOf(old), KeptOf(next) with { Defaults = null }));
+        Assert.Equal(part, WhyPartial([old], KeptOf(old), KeptOf(next))?.Split(" has ")[1].Split(',')[0]);
+        Assert.Null(WhyPartial([old], KeptOf(next), KeptOf(old)));     // the member was removed
+        Assert.Null(WhyPartial([old, next], KeptOf(old), KeptOf(next)));
+        Assert.Null(WhyPartial([old], KeptOf(old), KeptOf(next) with { Defaults = null }));
 
         static KeptContract KeptOf(Contract contract) =>
             contract.KeptFor("shop") with { Defaults = ContractDefaults.Of(contract.Root.Schema) };
 
-        string? WhyPartial(params KeptContract[] recorded)
+        string? WhyPartial(Contract[] own, params KeptContract[] recorded)
         {
             var rows = ContractRows.MissingIn(RootCopy.Empty, recorded).Select((row, at) => row with { Version = at + 1, Sequence = at + 1 });
             var copy = RootCopy.Empty.With(RootPage.Of(after: 0, rows, end: recorded.Length));
-            return new LaterMembers([old], "shop", () => copy).WhyPartial(old.Type, Encoding.UTF8.GetBytes(json));
+            return new LaterMembers(own, "shop", () => copy).WhyPartial(old.Type, Encoding.UTF8.GetBytes(json));
         }
     }
 
@@ -136,10 +149,26 @@ public sealed class LaterMemberTests : IAsyncLifetime
         await Cluster.StopAsync(again);
 
         var last = await StartAsync(Old);
-        await HostParts.Of(last.System).Host.Node.Root!.Table.ChangeAsync(copy =>
-            ContractRows.In(copy).Where(kept => kept.Shape.Contains("Tip") || kept.Shape.Contains("Phone")).Select(ContractRows.TombstoneOf));
+        await GiveUpAsync(last);
         Assert.Equal("400", await CallAsync(last, Old, "PayAsync", "ann"));
         Assert.Equal("Customer { Visits = 4 }", await CallAsync(last, Old, "VisitAsync", "ann"));
+    }
+
+    [Fact, Gate]
+    public async Task A_projection_of_an_old_release_neither_takes_nor_skips_an_event_with_the_new_member()
+    {
+        await Cluster.StopAsync(await UseOldAsync());
+        var next = await StartAsync(Next);
+        await CallAsync(next, Next, "PayAsync", "ann", "7");
+        await Cluster.StopAsync(next);
+
+        var project = Old.GetType("Program")!.GetMethod("Project")!.CreateDelegate<Action<ActorsBuilder>>();
+        var back = await Cluster.StartNodeAsync(CompiledCode.DeclarationIn(Old) + project);
+        await back.LogsAsync("'tipped' has the member Tip");
+        Assert.NotEqual("200", await CallAsync(back, Old, "TakingsAsync", "all"));
+
+        await GiveUpAsync(back);
+        await Eventually.TrueAsync("both events count", async () => await CallAsync(back, Old, "TakingsAsync", "all") == "200");
     }
 
     [Fact, Gate]
@@ -163,6 +192,11 @@ public sealed class LaterMemberTests : IAsyncLifetime
     private static Task<string> CallAsync(
         DiaryApp app, Assembly release, string method, string id, string? added = null, TimeSpan? timeout = null) =>
         release.GetType("Program")!.GetMethod(method)!.CreateDelegate<Call>()(app.Web.Services, id, added, timeout ?? DiaryApp.Patience);
+
+    /// <summary>As <c>actors contracts forget</c> does for the versions of the next release.</summary>
+    private static async Task GiveUpAsync(DiaryApp app) =>
+        await HostParts.Of(app.System).Host.Node.Root!.Table.ChangeAsync(copy => ContractRows.In(copy)
+            .Where(kept => kept.Shape.Split().Intersect(["Tip:", "Phone:"]).Any()).Select(ContractRows.TombstoneOf));
 
     private static async Task RequireWaitAsync(DiaryApp app, Assembly release, string method, string? added, string reason)
     {

@@ -2,7 +2,6 @@ using Actors.Edge.Control;
 using Actors.Edge.Simulation;
 using Actors.Membership;
 using Actors.Swarms;
-using Actors.TestKit;
 
 namespace Actors.Edge.Tests;
 

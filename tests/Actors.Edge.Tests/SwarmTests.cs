@@ -1,6 +1,5 @@
 using Actors.Edge.Simulation;
 using Actors.Swarms;
-using Actors.TestKit;
 
 namespace Actors.Edge.Tests;
 

@@ -1,6 +1,5 @@
 using Actors.Backups;
 using Actors.Clustering;
-using Akka.Actor;
 using Microsoft.AspNetCore.Http;
 using static Actors.Hosting.Http.ApiContent;
 

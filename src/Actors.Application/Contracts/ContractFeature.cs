@@ -1,9 +1,7 @@
 using Actors.Backups;
 using Actors.Clustering;
 using Actors.Hosting;
-using Actors.Hosting.Clients;
 using Actors.Replication;
-using Akka.Actor;
 using Akka.Event;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;

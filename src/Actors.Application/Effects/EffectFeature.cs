@@ -5,7 +5,6 @@ using Actors.Replication.Backlog;
 using Actors.Sharding;
 using Actors.Typed;
 using Actors.Typed.RoundTrips;
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Event;

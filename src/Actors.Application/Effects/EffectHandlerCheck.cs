@@ -1,7 +1,6 @@
 using Actors.Hosting;
 using Actors.Replication;
 using Actors.Typed;
-using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
 using Akka.Event;

@@ -6,7 +6,6 @@ using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Typed;
 using Actors.Typed.Messaging;
-using Akka.Actor;
 using Akka.Event;
 using Akka.Hosting;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Actors.Clustering;
-using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Akka.Actor;

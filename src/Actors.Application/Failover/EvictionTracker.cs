@@ -1,8 +1,6 @@
 using Actors.Hosting;
-using Actors.Hosting.Monitoring;
 using Actors.Persistence.Failover;
 using Actors.Timing;
-using Akka.Actor;
 using Akka.Event;
 
 namespace Actors.Persistence.Monitoring;

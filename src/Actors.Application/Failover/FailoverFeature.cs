@@ -1,6 +1,5 @@
 using Actors.Hosting;
 using Actors.Wire;
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using static Actors.Wire.AkkaInternals;

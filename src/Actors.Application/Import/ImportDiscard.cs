@@ -1,6 +1,5 @@
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Akka.Actor;
 using Akka.Event;
 
 namespace Actors.Persistence.Import;

@@ -1,7 +1,6 @@
 using System.Data.Common;
 using Actors.Hosting;
 using Actors.Wire;
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Actors.Hosting;
 using Actors.Hosting.Monitoring;
-using Actors.Replication;
 using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -1,11 +1,9 @@
 using Actors.Hosting;
 using Actors.Hosting.Monitoring;
-using Actors.Persistence.Import;
 using Actors.Persistence.Members;
 using Actors.Persistence.Monitoring;
 using Actors.Replication;
 using Actors.Wire;
-using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using Akka.DependencyInjection;

@@ -1,7 +1,5 @@
-using System.Text.Json;
 using Actors.Hosting.Monitoring;
 using Akka.Actor;
-using Akka.Cluster;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 

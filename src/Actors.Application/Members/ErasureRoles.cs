@@ -1,5 +1,4 @@
 using Actors.Hosting;
-using Actors.Hosting.Monitoring;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Monitoring;
 using Akka.Actor;

@@ -1,5 +1,4 @@
 using Actors.Hosting.Monitoring;
-using Actors.Persistence.Failover;
 using Actors.Persistence.Members;
 using Akka.Actor;
 using Akka.Cluster;

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Actors.Hosting.Monitoring;
 using Akka.Actor;
 using Akka.Cluster;
-using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http;
 

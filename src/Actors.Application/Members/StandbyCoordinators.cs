@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Replication;
 using Akka.Actor;

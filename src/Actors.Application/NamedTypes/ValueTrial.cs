@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
-using Akka.Actor;
 using Newtonsoft.Json;
 
 namespace Actors.Hosting.NamedTypes;

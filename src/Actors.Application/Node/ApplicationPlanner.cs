@@ -3,7 +3,6 @@ using Actors.Contracts;
 using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Hosting.Http;
-using Actors.Inspection;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;

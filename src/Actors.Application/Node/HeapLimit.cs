@@ -1,6 +1,5 @@
 using Actors.Hosting;
 using Actors.Storage;
-using Akka.Actor;
 
 namespace Actors;
 

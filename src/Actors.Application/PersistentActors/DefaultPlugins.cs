@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Actors.Hosting;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;

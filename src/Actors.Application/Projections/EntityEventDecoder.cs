@@ -1,7 +1,5 @@
 using Actors.EntityRuntime;
-using Actors.Persistence.Projections;
 using Actors.Wire;
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence.Query;
 

@@ -1,5 +1,4 @@
 using Actors.EntityRuntime;
-using Akka.Actor;
 
 namespace Actors.Persistence.Projections;
 

@@ -3,7 +3,6 @@ using System.Diagnostics.CodeAnalysis;
 using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Typed;
-using Akka.Actor;
 using Akka.Persistence.Query;
 
 namespace Actors;

@@ -8,7 +8,6 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.DependencyInjection;
 using Akka.Event;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -4,7 +4,6 @@ using Actors.Hosting.Projections;
 using Actors.Persistence;
 using Actors.Replication.Operations;
 using Actors.Storage;
-using Akka.Actor;
 using static Actors.Hosting.Http.ApiContent;
 
 namespace Actors.Hosting.Http;

@@ -9,7 +9,6 @@ using Actors.Hosting;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

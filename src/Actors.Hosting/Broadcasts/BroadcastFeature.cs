@@ -1,5 +1,4 @@
 using Actors.Broadcast;
-using Akka.Actor;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Hosting;

@@ -2,7 +2,6 @@ using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Akka.Actor;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Hosting.Clients;

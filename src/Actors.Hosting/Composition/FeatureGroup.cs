@@ -1,5 +1,4 @@
 using Actors.Replication;
-using Akka.Actor;
 
 namespace Actors.Hosting;
 

@@ -1,7 +1,6 @@
 using Actors.Hosting.Monitoring;
 using Actors.Replication;
 using Actors.Wire;
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.ExceptionServices;
-using Actors.Wire;
 using Akka;
 using Akka.Actor;
 using Akka.Event;

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Actors.Hosting.Clients;
 using Actors.Replication;
 using Actors.Wire;
-using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Hosting;
 

@@ -1,6 +1,3 @@
-using Actors.Hosting.Clients;
-using Actors.Hosting.Connections;
-using Actors.Hosting.Monitoring;
 using Akka.Actor;
 
 namespace Actors.Hosting;

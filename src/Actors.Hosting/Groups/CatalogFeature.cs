@@ -1,5 +1,3 @@
-using Akka.Actor;
-
 namespace Actors.Hosting;
 
 /// <summary>Starts the groups and keyspaces that are created at run time.</summary>

@@ -3,7 +3,6 @@ using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 

@@ -1,5 +1,4 @@
 using Actors.Clustering;
-using Akka.Actor;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Hosting;

@@ -1,5 +1,3 @@
-using Akka.Actor;
-
 namespace Actors.Hosting;
 
 /// <summary>Keeps a new process out of service until each of its features can serve.</summary>

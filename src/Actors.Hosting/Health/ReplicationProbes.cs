@@ -1,4 +1,3 @@
-using Actors.Hosting.Clients;
 using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -1,6 +1,5 @@
 using Actors.Clustering;
 using Actors.Hosting.Joining;
-using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Hosting;
 using Akka.Configuration;

@@ -1,5 +1,4 @@
 using Actors.Clustering;
-using Actors.Hosting.Clients;
 using Actors.Hosting.Monitoring;
 using Actors.Hosting.Projections;
 using Actors.Membership;

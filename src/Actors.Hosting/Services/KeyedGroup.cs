@@ -1,8 +1,4 @@
-using Actors.Replication;
 using Actors.Typed;
-using Akka.Actor;
-using Akka.Configuration;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Hosting;
 

@@ -1,4 +1,3 @@
-using Actors.Application.Tests;
 using Akka.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;

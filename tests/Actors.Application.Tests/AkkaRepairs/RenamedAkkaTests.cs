@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Reflection;
 using Actors.Hosting;
-using Actors.Application.Tests;
 using Actors.Wire;
 using Akka.Configuration;
 using Xunit.Abstractions;

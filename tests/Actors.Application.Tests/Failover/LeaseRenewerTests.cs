@@ -4,7 +4,6 @@ using Actors.Membership;
 using Actors.Persistence.Failover;
 using Actors.Replication;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Timing;
 using Akka.Cluster;
 

@@ -1,5 +1,4 @@
 using Actors.Hosting.Projections;
-using Actors.Application.Tests;
 using Actors.Replication;
 using Actors.Typed;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using Actors.Hosting;
-using Actors.Application.Tests;
 using Actors.Application.Tests.NamedTypes;
 using Actors.Application.Tests.NewAkka;
 using Akka.Actor;

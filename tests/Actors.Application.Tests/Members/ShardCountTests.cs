@@ -1,5 +1,4 @@
 using Actors.Hosting;
-using Actors.Persistence.Members;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;

@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using Actors.Edge;
 using Actors.Hosting;
 using Actors.Hosting.Configuration;
-using Actors.Application.Tests;
 using Actors.TestKit;
 using Actors.Typed;
 using Akka.Cluster.Hosting;

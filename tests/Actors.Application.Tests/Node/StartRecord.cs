@@ -3,7 +3,6 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Actors.Hosting;
-using Actors.Application.Tests;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;

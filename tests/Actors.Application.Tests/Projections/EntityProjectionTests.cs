@@ -1,6 +1,5 @@
 using System.Data.Common;
 using Actors.Hosting;
-using Actors.Inspection;
 using Actors.Persistence.Projections;
 using Actors.Typed;
 using Akka.Configuration;

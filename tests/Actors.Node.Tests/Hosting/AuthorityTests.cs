@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Actors.Hosting;
-using Actors.Hosting.Connections;
 using Actors.Membership;
 using Actors.Node;
 using Actors.Node.Commands;

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Text;
 using Actors.Clustering;
 using Actors.Hosting;
-using Actors.Hosting.Clients;
 using Actors.Hosting.Configuration;
 using Actors.Membership;
 using Actors.Replication;

@@ -3,7 +3,6 @@ using Actors.Clustering;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.TypedTests;
 using Actors.Typed;
 using Actors.Wire;

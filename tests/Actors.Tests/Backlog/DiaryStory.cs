@@ -4,7 +4,6 @@ using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.BackupTests;
 using Actors.Tests.ClusteringTests;
 using Actors.Typed;

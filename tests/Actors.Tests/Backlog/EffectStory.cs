@@ -3,7 +3,6 @@ using System.Text;
 using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 using Actors.Typed;
 using Actors.Typed.Messaging;

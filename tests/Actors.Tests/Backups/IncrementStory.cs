@@ -1,7 +1,6 @@
 using Actors.Backups;
 using Actors.Clustering;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 
 namespace Actors.Tests.BackupTests;

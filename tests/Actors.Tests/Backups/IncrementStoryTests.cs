@@ -5,7 +5,6 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Storage;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 using Actors.Wire;
 

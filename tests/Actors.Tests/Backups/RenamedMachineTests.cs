@@ -7,7 +7,6 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 using Actors.Wire;
 

@@ -5,7 +5,6 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 
 namespace Actors.Tests.BackupTests;

@@ -4,7 +4,6 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Sharding;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 
 namespace Actors.Tests.BackupTests;

@@ -6,7 +6,6 @@ using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Sharding;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 
 namespace Actors.Tests.BackupTests;

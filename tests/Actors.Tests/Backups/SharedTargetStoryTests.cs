@@ -2,7 +2,6 @@ using Actors.Backups;
 using Actors.Clustering;
 using Actors.Replication.KeyValue;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 
 namespace Actors.Tests.BackupTests;

@@ -1,7 +1,6 @@
 using Actors.Balancing;
 using Actors.Membership;
 using Actors.Swarms;
-using Actors.TestKit;
 using CsCheck;
 
 namespace Actors.Tests.BalancingTests;

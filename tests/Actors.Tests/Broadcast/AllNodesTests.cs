@@ -2,7 +2,6 @@ using Actors.Broadcast;
 using Actors.Membership;
 using Actors.Replication.Operations;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 
 namespace Actors.Tests.BroadcastTests;

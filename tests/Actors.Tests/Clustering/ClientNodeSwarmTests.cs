@@ -1,5 +1,4 @@
 using Actors.Swarms;
-using Actors.TestKit;
 
 namespace Actors.Tests.ClusteringTests;
 

@@ -3,7 +3,6 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Sharding;
 using Actors.Swarms;
-using Actors.TestKit;
 
 namespace Actors.Tests.ClusteringTests;
 

@@ -2,7 +2,6 @@ using Actors.Backups;
 using Actors.Hosting;
 using Actors.Membership;
 using Actors.Swarms;
-using Actors.TestKit;
 
 namespace Actors.Tests.ClusteringTests;
 

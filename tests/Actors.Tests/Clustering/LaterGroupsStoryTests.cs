@@ -5,7 +5,6 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Swarms;
-using Actors.TestKit;
 using Akka.Configuration;
 
 namespace Actors.Tests.ClusteringTests;

@@ -4,7 +4,6 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Swarms;
-using Actors.TestKit;
 
 namespace Actors.Tests.ClusteringTests;
 

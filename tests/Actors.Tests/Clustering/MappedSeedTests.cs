@@ -3,7 +3,6 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Swarms;
-using Actors.TestKit;
 using Akka.Actor;
 
 namespace Actors.Tests.ClusteringTests;

@@ -3,7 +3,6 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Wire;
 
 namespace Actors.Tests.ClusteringTests;

@@ -1,7 +1,6 @@
 using Actors.Clustering;
 using Actors.Replication;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Wire;
 
 namespace Actors.Tests.ClusteringTests;

@@ -4,7 +4,6 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.BackupTests;
 
 namespace Actors.Tests.ClusteringTests;

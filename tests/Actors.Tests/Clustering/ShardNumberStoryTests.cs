@@ -1,6 +1,5 @@
 using Actors.Sharding;
 using Actors.Swarms;
-using Actors.TestKit;
 
 namespace Actors.Tests.ClusteringTests;
 

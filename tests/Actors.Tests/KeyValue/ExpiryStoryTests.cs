@@ -3,7 +3,6 @@ using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.KeyValue;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 
 namespace Actors.Tests.KeyValue;

@@ -5,7 +5,6 @@ using Actors.Replication;
 using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Actors.Swarms;
-using Actors.TestKit;
 using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.ReplicationTests;

@@ -1,6 +1,5 @@
 using Actors.Replication;
 using Actors.Swarms;
-using Actors.TestKit;
 
 namespace Actors.Tests.ReplicationTests;
 

@@ -1,7 +1,6 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Swarms;
-using Actors.TestKit;
 
 namespace Actors.Tests.ReplicationTests;
 

@@ -1,7 +1,6 @@
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Swarms;
-using Actors.TestKit;
 
 namespace Actors.Tests.ReplicationTests;
 

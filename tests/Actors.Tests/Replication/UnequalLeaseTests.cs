@@ -2,7 +2,6 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Swarms;
-using Actors.TestKit;
 using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.ReplicationTests;

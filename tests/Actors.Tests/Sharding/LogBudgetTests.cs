@@ -2,7 +2,6 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Storage;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 
 namespace Actors.Tests.ShardingTests;

@@ -1,7 +1,6 @@
 using System.Text;
 using Actors.Replication.KeyValue;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.BackupTests;
 using Actors.Tests.ClusteringTests;
 

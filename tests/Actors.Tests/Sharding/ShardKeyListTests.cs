@@ -3,7 +3,6 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Sharding;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Typed;
 using CsCheck;
 

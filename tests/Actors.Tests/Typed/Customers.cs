@@ -1,6 +1,5 @@
 using Actors.Replication;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 using Actors.Typed;
 using Akka.Event;

@@ -3,7 +3,6 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 using Actors.Typed;
 

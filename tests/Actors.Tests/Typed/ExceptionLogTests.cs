@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Typed;
 using Akka.Event;
 

@@ -1,5 +1,4 @@
 using Actors.Swarms;
-using Actors.TestKit;
 using Akka.Actor;
 
 namespace Actors.Tests.TypedTests;

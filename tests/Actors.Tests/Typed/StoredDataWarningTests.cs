@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Actors.Replication;
 using Actors.Swarms;
-using Actors.TestKit;
 using Actors.Typed;
 using Akka.Event;
 

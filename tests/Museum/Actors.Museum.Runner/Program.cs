@@ -3,7 +3,6 @@ using System.Text.Json;
 using Actors.Edge.Simulation;
 using Actors.Museum;
 using Actors.Swarms;
-using Actors.TestKit;
 
 // The part of the museum that is built with the mistakes. It reads one job from each line, and answers with one line.
 var mistake = new StrongBox<string?>();

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using Actors.Hosting;
 using Akka.Actor;
 
 namespace Actors.Persistence;

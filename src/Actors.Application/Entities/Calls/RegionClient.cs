@@ -3,7 +3,6 @@ using System.Text;
 using Actors.Calls;
 using Actors.EntityRuntime;
 using Actors.Flow;
-using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
@@ -15,7 +14,6 @@ using Akka.Actor;
 using Akka.Actor.Internal;
 using Akka.Cluster.Sharding;
 using Akka.Event;
-using Akka.Hosting;
 
 namespace Actors;
 

@@ -1,4 +1,3 @@
-using Actors.Persistence.Members;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Actors.Flow;
 using Actors.Hosting;
-using Actors.Hosting.Connections;
 using Actors.Wire;
 using Akka.Actor;
 using Akka.Cluster;

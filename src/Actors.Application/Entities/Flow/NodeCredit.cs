@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Actors.Hosting;
 using Akka.Actor;
 
 namespace Actors.Flow;

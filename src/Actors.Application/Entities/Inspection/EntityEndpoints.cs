@@ -1,7 +1,6 @@
 using Actors.Inspection;
 using Actors.Persistence;
 using Actors.Replication.Backlog;
-using Akka.Actor;
 using static Actors.Hosting.Http.ApiContent;
 using static Actors.Hosting.Http.ApiParameter;
 

@@ -1,7 +1,6 @@
 using Actors.Hosting;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 

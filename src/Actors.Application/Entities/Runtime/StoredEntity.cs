@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
-using Actors.Persistence.Members;
 using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Replication.Operations;

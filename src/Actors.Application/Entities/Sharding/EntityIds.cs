@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Actors.Hosting;
 using Actors.Persistence;
 using Actors.Replication;
 using Actors.Replication.Operations;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Actors.Hosting;
 using Akka.Actor;
 using Akka.Event;
 

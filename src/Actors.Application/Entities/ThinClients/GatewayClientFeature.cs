@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Actors.EntityRuntime;
 using Actors.Hosting;
-using Actors.Hosting.Clients;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;

@@ -1,10 +1,7 @@
 using Actors.Clustering;
 using Actors.Contracts;
-using Actors.Flow;
 using Actors.Hosting;
-using Actors.Hosting.Clients;
 using Actors.Persistence;
-using Actors.Persistence.Failover;
 using Akka;
 using Akka.Actor;
 using Akka.Cluster;

@@ -3,7 +3,6 @@ using Actors.Clustering;
 using Actors.Contracts;
 using Actors.EntityRuntime;
 using Actors.Flow;
-using Actors.Hosting;
 using Actors.Persistence;
 using Akka.Actor;
 using Akka.Event;

@@ -1,6 +1,5 @@
 using Actors.Hosting;
 using Actors.Replication;
-using Akka.Actor;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.EntityRuntime;

@@ -1,6 +1,5 @@
 using Actors.Hosting;
 using Actors.Persistence.Members;
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Hosting;

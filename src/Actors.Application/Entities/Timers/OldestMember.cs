@@ -1,4 +1,3 @@
-using Actors.Persistence;
 using Actors.Replication;
 using Akka.Actor;
 using Akka.Cluster;

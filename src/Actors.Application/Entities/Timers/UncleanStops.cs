@@ -1,4 +1,3 @@
-using Actors.Hosting;
 using Actors.Persistence.Failover;
 using Akka.Actor;
 using Akka.Cluster;

@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Unicode;
 using Actors.Persistence;
 using Actors.Persistence.Import;
-using Akka.Actor;
 using Microsoft.AspNetCore.Http;
 using static Actors.Hosting.Http.ApiContent;
 using static Actors.Hosting.Http.ApiParameter;

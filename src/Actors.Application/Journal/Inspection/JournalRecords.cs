@@ -1,5 +1,3 @@
-using Actors.Replication.Operations;
-
 namespace Actors.Persistence;
 
 /// <summary>A projection, and the deleted events that a group of a journal keeps for it.</summary>

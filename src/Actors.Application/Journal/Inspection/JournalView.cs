@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Text;
-using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Membership;
 using Actors.Persistence.EntityStore;
@@ -8,7 +7,6 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Storage;
 using Actors.Wire;
-using Akka.Actor;
 using Akka.Configuration;
 
 namespace Actors.Persistence;

@@ -1,4 +1,3 @@
-using Actors.Replication;
 using Actors.Typed;
 using Akka.Actor;
 

@@ -2,7 +2,6 @@ using Actors.Hosting;
 using Actors.Hosting.Joining;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Members;
-using Actors.Persistence.Monitoring;
 using Akka.Actor;
 using Akka.Cluster;
 

@@ -1,4 +1,3 @@
-using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;

@@ -1,10 +1,8 @@
 using Actors.Backups;
 using Actors.Clustering;
 using Actors.Hosting;
-using Actors.Hosting.Clients;
 using Actors.Hosting.NamedTypes;
 using Actors.Replication;
-using Akka.Actor;
 using Akka.Event;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;

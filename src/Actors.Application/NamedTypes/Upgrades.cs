@@ -1,5 +1,4 @@
 using System.Reflection;
-using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 

@@ -31,7 +31,7 @@ internal static class LoadCommand
             var (path, name) = (context.Parsed.GetValue(file)!, context.Parsed.GetValue(encoding)!);
             await using var stream = path == "-" ? terminal.Input : UserPath.Open(path);
             var isText = name != KeyLines.Bytes;
-            using var lines = new StreamReader(stream, isText ? EncodingOf(name) : Encoding.Latin1, isText, leaveOpen: true);
+            using var lines = new StreamReader(new LineLimit(stream), isText ? EncodingOf(name) : Encoding.Latin1, isText);
             var keys = new KeyLines(isText, context.Parsed.GetValue(escaped));
             using var load = new Load(context, TimeSpan.FromSeconds(context.Parsed.GetValue(retryFor)!.Value), keys);
             var work = load.RunAsync(lines, context.Parsed.GetValue(parallel)!.Value);

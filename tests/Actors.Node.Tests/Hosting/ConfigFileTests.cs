@@ -77,6 +77,13 @@ public sealed class ConfigFileTests : IDisposable
         Assert.Equal($"{_folder.Root}: is a folder, not a file", Refusal(_folder.Root));
     }
 
+    [SkippableFact]
+    public void An_endless_file_is_refused()
+    {
+        Needs.Unix("for /dev/zero");
+        Assert.Equal("/dev/zero: is longer than 16 MiB, the most for a configuration file", Refusal("/dev/zero"));
+    }
+
     [Fact]
     public void A_huge_file_is_refused()
     {

@@ -170,6 +170,14 @@ public sealed class LoadTests : CommandTest
         Assert.Equal((3, "line 1: the answer was 503; the node asked for a pause of 3600 s, which is longer than --retry-for\n"), (exitCode, error));
     }
 
+    [SkippableFact, Gate]
+    public async Task A_line_without_an_end_is_refused()
+    {
+        Needs.Unix("for /dev/zero");
+        var (exitCode, _, error) = await LoadAsync("load", "/dev/zero");
+        Assert.Equal((2, "a line is longer than 16 MiB: load a text file, with one key a line\n"), (exitCode, error));
+    }
+
     [Fact, Gate]
     public async Task The_output_of_scan_can_be_loaded_again_with_any_keys()
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using Akka.Configuration;
 
 namespace Actors.Hosting.Configuration.Hocon;
@@ -28,9 +29,17 @@ internal sealed class HoconFiles(Action<string> notice)
     {
         try
         {
-            return new FileInfo(path).Length <= MaxBytes
-                ? string.Join('\n', File.ReadLines(path))
-                : throw new ConfigurationException($"{path}: is longer than {MaxBytes >> 20} MiB, the most for a configuration file");
+            // A device or a pipe has no length, and may have no end.
+            using var reader = new StreamReader(path);
+            var text = new StringBuilder();
+            var block = new char[4096];
+            while (reader.Read(block) is > 0 and var count)
+            {
+                if (text.Append(block, 0, count).Length > MaxBytes)
+                    throw new ConfigurationException($"{path}: is longer than {MaxBytes >> 20} MiB, the most for a configuration file");
+            }
+
+            return text.Replace("\r\n", "\n").Replace('\r', '\n').ToString();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

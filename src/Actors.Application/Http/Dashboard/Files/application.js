@@ -24,7 +24,7 @@ const part = selector => /** @type {HTMLElement} */ (document.querySelector(sele
 /** @type {?Application} */
 let shown = null;
 
-/** Shows this part if the nodes run an application with Actors.Persistence. */
+/** Shows this part if the nodes run an application. */
 export function showApplication() {
   const { application } = cluster;
   if (!application || application === shown)

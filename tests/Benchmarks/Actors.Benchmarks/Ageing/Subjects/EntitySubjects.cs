@@ -1,5 +1,6 @@
 using System.Text;
 using Actors.Hosting;
+using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Wire;
 using Akka.Hosting;

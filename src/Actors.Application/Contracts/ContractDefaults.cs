@@ -46,6 +46,9 @@ internal static class ContractDefaults
         }
     }
 
+    private static JsonSerializerOptions OptionsOf(JsonPropertyInfo member) =>
+        member.CustomConverter is { } converter ? new(member.Options) { Converters = { converter } } : member.Options;
+
     /// <summary>Null when it is not known.</summary>
     private static string? DefaultOf(JsonPropertyInfo member, object? blank)
     {
@@ -54,8 +57,7 @@ internal static class ContractDefaults
         try
         {
             var value = blank is null ? member.AssociatedParameter!.DefaultValue : member.Get!(blank);
-            var options = member.CustomConverter is { } converter ? new(member.Options) { Converters = { converter } } : member.Options;
-            return JsonSerializer.Serialize(value, member.PropertyType, options);
+            return JsonSerializer.Serialize(value, member.PropertyType, OptionsOf(member));
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

@@ -118,7 +118,7 @@ public readonly record struct GroupEvent(long Index, ReadOnlyMemory<byte> Key, R
 
 /// <summary>A client of one replicated group. It finds the primary, keeps a session and retries requests. No command is applied twice.</summary>
 /// <remarks>
-/// The calls with <c>Try</c> return a failure as their <see cref="Outcome"/>. <see cref="HostedDiskNodes"/> has those that throw.
+/// The calls with <c>Try</c> return a failure as their <see cref="Outcome"/>. <see cref="ReplicationExtensions"/> has those that throw.
 /// The caller may reuse the memory that it has passed when the call's task or stream has ended, with any result.
 /// </remarks>
 public interface IReplicatedGroup

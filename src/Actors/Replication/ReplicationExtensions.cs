@@ -8,7 +8,7 @@ namespace Actors.Replication;
 
 /// <summary>The calls of groups and keyspaces that throw on a failure, or take a cancellation token or strings.</summary>
 /// <remarks>A cancellation ends the waiting. A command that was already sent may still be applied.</remarks>
-public static class HostedDiskNodes
+public static class ReplicationExtensions
 {
     /// <inheritdoc cref="IReplication.Group"/>
     public static IReplicatedGroup Group(this IReplication replication, string name) => replication.Group(new GroupId(name));

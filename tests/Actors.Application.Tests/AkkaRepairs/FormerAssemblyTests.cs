@@ -38,7 +38,7 @@ public sealed class FormerAssemblyTests
         var bytes = serializer.ToBinary(failure);
         var copy = serialization.Deserialize(bytes, serializer.Identifier, Serialization.ManifestFor(serializer, failure));
 
-        Assert.Contains($"Actors.Persistence.EntityFailedException, {Former}", Encoding.Latin1.GetString(bytes));
+        Assert.Contains($"Actors.EntityFailedException, {Former}", Encoding.Latin1.GetString(bytes));
         Assert.True(copy is Status.Failure { Cause: EntityFailedException { IsTransient: true } });
         await host.StopAsync();
     }

@@ -29,7 +29,8 @@ public sealed partial class HostArchitectureTests
         ["Import"] = ["Journal", "Members", "PersistentActors"],
         ["Entities"] =
         [
-            "AkkaRepairs", "CodeChecks", "Entities/Store", "Journal", "Members", "NamedTypes", "PersistentActors", "Projections", "Topics",
+            "AkkaRepairs", "CodeChecks", "Entities/Store", "Failover", "Journal", "Members", "NamedTypes", "PersistentActors",
+            "Projections", "Topics",
         ],
         ["Projections"] = ["Entities", "Entities/Store", "Journal", "Members", "Node", "PersistentActors"],
         ["Effects"] = ["Entities", "Entities/Store", "Journal"],

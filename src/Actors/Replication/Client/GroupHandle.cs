@@ -58,7 +58,7 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     public Task<GroupReply> TrySubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
         SubmitOwnedAsync(command.ToArray(), token, timeout);
 
-    /// <inheritdoc cref="HostedDiskNodes.SubmitOwnedAsync"/>
+    /// <inheritdoc cref="ReplicationExtensions.SubmitOwnedAsync"/>
     public Task<GroupReply> SubmitOwnedAsync(
         ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token, TimeSpan? timeout, bool awaitsQuorum = false)
     {
@@ -111,7 +111,7 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
         }
     }
 
-    /// <inheritdoc cref="HostedDiskNodes.WatchReplicaAsync"/>
+    /// <inheritdoc cref="ReplicationExtensions.WatchReplicaAsync"/>
     public async IAsyncEnumerable<GroupEvent> WatchReplicaAsync(
         ReadOnlyMemory<byte> prefix, long? after, bool withPositions, [EnumeratorCancellation] CancellationToken cancellation)
     {

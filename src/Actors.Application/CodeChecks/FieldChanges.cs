@@ -7,7 +7,8 @@ namespace Actors;
 /// <remarks>The <i>origin</i> of a value is the field through which the code has reached it, or the method for its own object.</remarks>
 internal sealed class FieldChanges(CodeWalk walk)
 {
-    private static readonly Type[] Collections = [typeof(StateDictionary<,>), typeof(StateList<>), typeof(StateSet<>), typeof(StateCounter)];
+    private static readonly Type[] Collections =
+        [typeof(StateDictionary<,>), typeof(StateList<>), typeof(StateSet<>), typeof(StateCounter)];
 
     private readonly Dictionary<MethodBase, Effects> _effects = [];
 

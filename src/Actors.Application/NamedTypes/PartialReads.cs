@@ -4,7 +4,7 @@ using Actors.Replication.Operations;
 
 namespace Actors.Hosting.NamedTypes;
 
-/// <summary>Remembers the objects that lack a member of their JSON. A reply may, but nothing may be stored from an event or request.</summary>
+/// <summary>Remembers the objects that lack a member of their JSON. Nothing may be stored from such an event or request.</summary>
 internal sealed class PartialReads
 {
     private readonly ConditionalWeakTable<object, string> _reasons = [];

@@ -14,7 +14,7 @@ namespace Actors.Hosting;
 /// </remarks>
 internal sealed class NewGroups
 {
-    /// <summary>The key in the data of a degraded result whose only cause are such groups, or replicas that differ. The node serves.</summary>
+    /// <summary>The key in the data of a degraded result whose node serves: its causes are such groups, or replicas that differ.</summary>
     public const string OnlyNew = "only-new-groups";
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);

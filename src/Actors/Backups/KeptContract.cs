@@ -23,7 +23,7 @@ internal sealed record KeptContract(string Application, string Name, string Shap
     /// <summary>The parts that no comparison looks into; usually empty.</summary>
     public string NotCompared { get; init; } = "";
 
-    /// <summary>A JSON object with the values that members get when they are missing, by their names. Null if 0.5.0 has recorded it.</summary>
+    /// <summary>A JSON object with the values that missing members get, by their names. Null if 0.5.0 has recorded it.</summary>
     /// <remarks>It lacks a name that has different defaults in two types.</remarks>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Defaults { get; init; }

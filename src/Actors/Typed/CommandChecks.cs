@@ -3,7 +3,7 @@ using Actors.Replication.Backlog;
 
 namespace Actors.Typed;
 
-/// <summary>Keeps the running command from losing data: a change that it does not store, or a member that only a later release has.</summary>
+/// <summary>Keeps the running command from losing data: a change that it does not store, or a member of a later release.</summary>
 internal sealed class CommandChecks(MachineCall call)
 {
     private string? _partialRead;

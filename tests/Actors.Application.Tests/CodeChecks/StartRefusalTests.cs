@@ -105,7 +105,8 @@ public sealed class StartRefusalTests
             public static class Program { public static void Declare(ActorsBuilder shop) => shop.AddGroup<Invoices>("invoices"); }
             """);
 
-        var refusal = await Assert.ThrowsAnyAsync<ConfigurationException>(() => cluster.StartNodeAsync(CompiledCode.DeclarationIn(release)));
+        var declare = CompiledCode.DeclarationIn(release);
+        var refusal = await Assert.ThrowsAnyAsync<ConfigurationException>(() => cluster.StartNodeAsync(declare));
 
         Assert.Contains("the state machine of 'invoices' changes its field _last", refusal.Message);
     }

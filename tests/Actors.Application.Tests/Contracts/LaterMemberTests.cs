@@ -118,7 +118,8 @@ public sealed class LaterMemberTests : IAsyncLifetime
 
         string? WhyPartial(Contract[] own, params KeptContract[] recorded)
         {
-            var rows = ContractRows.MissingIn(RootCopy.Empty, recorded).Select((row, at) => row with { Version = at + 1, Sequence = at + 1 });
+            var rows = ContractRows.MissingIn(RootCopy.Empty, recorded)
+                .Select((row, at) => row with { Version = at + 1, Sequence = at + 1 });
             var copy = RootCopy.Empty.With(RootPage.Of(after: 0, rows, end: recorded.Length));
             return new LaterMembers(own, "shop", () => copy).WhyPartial(old.Type, Encoding.UTF8.GetBytes(json));
         }

@@ -9,7 +9,8 @@ namespace Actors;
 internal sealed class CodeFingerprint(CodeWalk walk)
 {
     /// <summary>Libraries call these, as a dictionary does for its keys.</summary>
-    private static readonly string[] CalledBack = ["Equals", "GetHashCode", "CompareTo", "Compare", "ToString", "GetEnumerator", "MoveNext"];
+    private static readonly string[] CalledBack =
+        ["Equals", "GetHashCode", "CompareTo", "Compare", "ToString", "GetEnumerator", "MoveNext"];
 
     private readonly XxHash3 _hash = new();
     private readonly HashSet<MemberInfo> _seen = [];

@@ -68,7 +68,7 @@ internal sealed class CodeWalk(Type owner, Type? state = null)
     public CompiledMethod Read(MethodBase method) =>
         _methods.TryGetValue(method, out var known) ? known : _methods[method] = new CompiledMethod(method);
 
-    /// <summary>All methods and constructors of the <see cref="Classes"/>, and of the types inside them, which have their lambdas.</summary>
+    /// <summary>All methods and constructors of the <see cref="Classes"/> and of the types inside them, and so their lambdas.</summary>
     public IEnumerable<MethodBase> OwnMethods()
     {
         List<Type> types = [.. Classes];
@@ -124,8 +124,8 @@ internal sealed class CodeWalk(Type owner, Type? state = null)
             foreach (var each in Read(constructor).Instructions)
             {
                 code.Add(each);
-                var isStore = each is { Kind: "stfld" or "stsfld", Operand: FieldInfo stored } && stored.DeclaringType == constructor.DeclaringType;
-                if (!isStore && each.Kind is not "ret")
+                var stored = each.Kind is "stfld" or "stsfld" ? each.Operand as FieldInfo : null;
+                if (stored?.DeclaringType != constructor.DeclaringType && each.Kind is not "ret")
                     continue;
                 yield return (constructor, code);
                 code = [];
@@ -188,7 +188,7 @@ internal sealed class CodeWalk(Type owner, Type? state = null)
         if (_subtypes.TryGetValue(type, out var known))
             return known;
         var candidates = new[] { owner.Assembly, type.Assembly }.Distinct().SelectMany(NamedAssemblies.TypesOf);
-        return _subtypes[type] =
-            [.. candidates.Where(each => !each.IsAbstract && FindBase(each, type) is not null).OrderBy(each => $"{each}", StringComparer.Ordinal)];
+        var subtypes = candidates.Where(each => !each.IsAbstract && FindBase(each, type) is not null);
+        return _subtypes[type] = [.. subtypes.OrderBy(each => each.FullName, StringComparer.Ordinal)];
     }
 }

@@ -29,7 +29,7 @@ internal sealed class DeterminismCheck(CodeWalk walk)
         if (check._effects.Count > 0)
             yield return $"{string.Join(" and ", check._effects.Distinct())}, {cure}, or vouch for the method with [TrustedCode]";
         foreach (var method in check._casts.Distinct())
-            yield return $"{method} casts a double or float to decimal, which .NET 11 has changed: call RoundedDecimal.Of for the old value";
+            yield return $"{method} casts a double or float to decimal, which .NET 11 has changed: RoundedDecimal.Of gives the old value";
     }
 
     /// <remarks>The code of a source generator, such as that for JSON or logging, fills caches.</remarks>
@@ -61,17 +61,21 @@ internal sealed class DeterminismCheck(CodeWalk walk)
             var inputs = Array.ConvertAll(each.Inputs, OriginOf);
             CheckCall(method, each);
             CheckWrite(method, each, inputs.FirstOrDefault());
-            if (each is { Kind: "ldfld" or "ldflda" or "ldsfld" or "ldsflda", Operand: FieldInfo field } && !LibraryCalls.IsOnlyReported(each))
-                VisitInitializer(field);
-            var result = VisitTargets(each, inputs);
-            origins[each] = each.Kind is "ldarg" ? arguments.ElementAtOrDefault(each.Slot) : result ?? PassedOn(each, inputs.FirstOrDefault());
+            var loaded = each.Kind is "ldfld" or "ldflda" or "ldsfld" or "ldsflda" ? each.Operand as FieldInfo : null;
+            if (loaded is not null && !LibraryCalls.IsOnlyReported(each))
+                VisitInitializer(loaded);
+            var origin = VisitTargets(each, inputs) ?? PassedOn(each, inputs.FirstOrDefault());
+            origins[each] = each.Kind is "ldarg" ? arguments.ElementAtOrDefault(each.Slot) : origin;
         }
 
         return OriginOf([.. code.Where(each => each.Kind is "ret")]);
 
         // A value that is shared on only one path may be written only on the other.
-        FieldInfo? OriginOf(IlInstruction[] makers) =>
-            makers.Length > 0 && Array.TrueForAll(makers, maker => origins.GetValueOrDefault(maker) is not null) ? origins[makers[0]] : null;
+        FieldInfo? OriginOf(IlInstruction[] makers)
+        {
+            var all = Array.ConvertAll(makers, maker => origins.GetValueOrDefault(maker));
+            return all.Contains(null) ? null : all.FirstOrDefault();
+        }
     }
 
     private FieldInfo? VisitTargets(IlInstruction each, FieldInfo?[] inputs)
@@ -107,7 +111,8 @@ internal sealed class DeterminismCheck(CodeWalk walk)
     private FieldInfo? PassedOn(IlInstruction each, FieldInfo? first) => each switch
     {
         { Kind: "ldsfld" or "ldfld", Operand: FieldInfo { FieldType.IsValueType: true } } => null,
-        { Kind: "ldsfld" or "ldsflda", Operand: FieldInfo field } => walk.IsOfApplication(field.DeclaringType) && !IsCache(field) ? field : null,
+        { Kind: "ldsfld" or "ldsflda", Operand: FieldInfo field } =>
+            walk.IsOfApplication(field.DeclaringType) && !IsCache(field) ? field : null,
         { Kind: "ldfld", Operand: FieldInfo field } when walk.IsService(field) => field,
         { Kind: "ldfld" or "ldflda", Operand: FieldInfo field } => first is null || IsCache(field) ? null : first,
         { Kind: "ret" or "castclass" or "isinst" or "ldelema" } or { Code.Name: "ldelem.ref" } => first,

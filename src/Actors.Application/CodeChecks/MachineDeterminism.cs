@@ -16,7 +16,7 @@ internal static class MachineDeterminism
         return flaws.Count == 0 ? null : $"the state machine of '{group}' lacks RunsOnce: {string.Join("; ", flaws)}";
     }
 
-    /// <summary>Only an instance tells what an override of <c>RunsOnce</c> returns, so such a class is checked with its contracts.</summary>
+    /// <summary>A class that overrides <c>RunsOnce</c> is checked with its contracts, because only an instance has the value.</summary>
     /// <exception cref="ConfigurationException">The class has no such override, and is not deterministic.</exception>
     public static void RequireSameOnAllReplicas(string group, Type machine)
     {

@@ -7,7 +7,7 @@ using Akka.Configuration;
 
 namespace Actors.Contracts;
 
-/// <summary>A program has a type that <see cref="SupportedKinds"/> refuses, or code that splits its replicas, so it must not serve.</summary>
+/// <summary>A program has a type that <see cref="SupportedKinds"/> refuses, or code that splits replicas, so it must not serve.</summary>
 internal sealed class UnsupportedTypeException(string message) : ConfigurationException(message);
 
 /// <summary>Finds the contracts of a typed state machine: its commands, its effects, and the keys and values of its collections.</summary>

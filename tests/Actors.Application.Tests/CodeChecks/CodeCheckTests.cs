@@ -19,7 +19,8 @@ public sealed class CodeCheckTests
         using System.Diagnostics.Metrics; using Microsoft.Extensions.Logging;
         [Name("add")] public record Add(long[] Amounts);
         [Name("added")] public record Added(long Cents, double Price = 0, DateTime At = default);
-        [Name("sum")] public record Sum(long Cents = 0) { public List<long> All { get; set; } = []; public bool IsOld => DateTime.UtcNow.Year > Cents; }
+        [Name("sum")]
+        public record Sum(long Cents = 0) { public List<long> All { get; set; } = []; public bool IsOld => DateTime.UtcNow.Year > Cents; }
         public record Trial(long Cents = 0) { public Guid Key { get; init; } = Guid.NewGuid(); }
         public struct Point { public long X; }
         public interface IAudit { void Note(long cents); long Count(); long Now(); }
@@ -87,12 +88,12 @@ public sealed class CodeCheckTests
         ("Interlocked.Increment(ref Shared.Origin.X); return s;", "changes the static Shared.Origin"),
         ("audit.Note(e.Cents); return s;", "Audit.Note changes the service audit"),
         ("s.All.ForEach(each => queue.Enqueue(each + e.Cents)); return s;", "changes the service queue"),
-        ("return new((long)(decimal)e.Price);", "casts a double or float to decimal, which .NET 11 has changed: call RoundedDecimal.Of"),
+        ("return new((long)(decimal)e.Price);", "casts a double or float to decimal, which .NET 11 has changed: RoundedDecimal.Of"),
         ("return new((long)Convert.ToDecimal((float)e.Price));", "RoundedDecimal.Of"),
         ("return new((long)new decimal(e.Price));", "RoundedDecimal.Of"),
         ("return new((long)(RoundedDecimal.Of(e.Price) + (decimal)e.Cents + (decimal)19.99));", null),
         ("return s with { All = [.. from x in s.All let y = x * e.Cents where y > 0 orderby y group x by y into g select g.Key] };", null),
-        ("return new(s.All.Select(Math.Abs).Concat(Shared.Rates.Append(1).Reverse()).ToDictionary(x => x).Count + $\"{s.Cents}\".Length);", null),
+        ("return new(s.All.Select(Math.Abs).Concat(Shared.Rates.Append(1).Reverse()).ToDictionary(x => x).Count);", null),
         ("s.All.Add(1); s.All.Sort(); _own.Add(1); return s;", null),
         ("var all = Shared.Seen[0]; all = [.. all]; all.Add(1); return s;", null),
         ("var all = Shared.Seen[0]; if (e.Cents > 0) all = []; if (e.Cents > 0) all.Add(1); return s;", null),

@@ -13,7 +13,8 @@ public sealed class FingerprintTests
         [Name("paid")] public record Paid(long Cents, Key Key = null);
         [Name("ask")] public record Ask(long Euros);
         [Name("ask-2")] public record NewAsk(long Cents);
-        [Name("sum")] public class Sum { public long Cents { get; set; } = 11; public long Fees { get; set; } public HashSet<Key> Keys = []; }
+        [Name("sum")]
+        public class Sum { public long Cents { get; set; } = 11; public long Fees { get; set; } public HashSet<Key> Keys = []; }
         public class Key { public override bool Equals(object other) => other is Key; public override int GetHashCode() => 12; }
         public interface IFee { long Of(long cents); }
         public class Flat : IFee { public long Of(long cents) => 13; }

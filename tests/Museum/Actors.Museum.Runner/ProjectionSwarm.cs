@@ -366,6 +366,7 @@ internal sealed class ProjectionSwarm
 
         public long[] Answer(NumbersOf query) => [.. Set<long>(query.Id)];
 
+        [TrustedCode]       // only a variant that runs once draws numbers
         protected override long Apply(Seen command)
         {
             var numbers = Dictionary<string, long>("last");

@@ -106,7 +106,7 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
         }
 
         _mutations.HasGaps = false;
-        if (host.Json.FindDifference(Entity.Value, recovery.Entity.Value) is not { } member)
+        if (host.Json.TryEncode(recovery.Entity.Value) is not { } right || host.Json.FindChange(right, Entity.Value) is not { } member)
             return true;
         _state.Comparisons.IsLifted = true;
         const string Line = "a handler of '{0}' has changed State itself, at {1}, which is undone: call Record, and change it in Apply";

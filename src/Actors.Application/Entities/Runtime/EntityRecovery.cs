@@ -35,7 +35,7 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
     /// <summary>False when events are missing, so that only a snapshot has the state.</summary>
     public bool CanReplay => HasAllNumbers && !IsConverted;
 
-    /// <summary>The hash for the next snapshots. One that stands for deleted events needs no fingerprint, because it is always kept.</summary>
+    /// <summary>The hash for the next snapshots. One that stands for deleted events is always kept, so it has no fingerprint.</summary>
     public long NextShape => HasAllNumbers ? state.ShapeAndCode : state.Shape.Hash;
 
     private bool HasAllNumbers

@@ -161,7 +161,8 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         commit.Events = await EncodeEventsAsync(changes).ConfigureAwait(false);
         if (hasState)
             commit.Snapshot = await Snapshots.OnCommitAsync(entity.Entity, Journal, changes.Events.Count, last).ConfigureAwait(false);
-        if (commit.Snapshot is not null && !await entity.MatchesEventsAsync(changes, Address.PersistenceId, _lastEvent).ConfigureAwait(false))
+        var hasSnapshot = commit.Snapshot is not null;
+        if (hasSnapshot && !await entity.MatchesEventsAsync(changes, Address.PersistenceId, _lastEvent).ConfigureAwait(false))
             return false;
 
         var (result, version) = await Journal.CommitAsync(Address.PersistenceId, commit).ConfigureAwait(false);

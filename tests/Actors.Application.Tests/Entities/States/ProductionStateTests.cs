@@ -153,6 +153,7 @@ public sealed class ProductionStateTests : NotebookTest
     [PersistenceId("book-{id}")]
     private sealed class Shouting(Knobs knobs, IServiceProvider services) : Notebook(knobs, services)
     {
-        protected override Notes Apply(Notes state, object change) => base.Apply(state, new Jotted(((Jotted)change).Text.ToUpperInvariant()));
+        protected override Notes Apply(Notes state, object change) =>
+            base.Apply(state, new Jotted(((Jotted)change).Text.ToUpperInvariant()));
     }
 }

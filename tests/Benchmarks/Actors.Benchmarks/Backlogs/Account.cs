@@ -27,6 +27,7 @@ internal sealed class Account : MessagingStateMachine<AccountCommand, long, long
     /// <summary>By how many milliseconds each timer was late when this process applied it, as a primary or as a backup.</summary>
     public static ConcurrentQueue<double> Delays { get; } = [];
 
+    [TrustedCode]       // each replica notes its own delays, which are no part of the state
     protected override long Apply(AccountCommand command)
     {
         switch (command)

@@ -146,6 +146,7 @@ internal static class ProjectionApplication
 
         public Add CommandOf(EventEnvelope envelope) => new(NumberOf(envelope), Stopwatch.GetTimestamp());
 
+        [TrustedCode]       // each replica notes its own times, which are no part of the state
         protected override long Apply(Add command)
         {
             (Times[command.Number].Applied, Times[command.Number].Read) = (Stopwatch.GetTimestamp(), command.ReadAt);

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
-using Akka.Actor;
 using Newtonsoft.Json;
 
 namespace Actors.Hosting.NamedTypes;
@@ -20,9 +19,6 @@ internal sealed class ValueTrial
     public NamedTypeSerializer? Serializer { get; set; }
 
     public bool IsInUse => _baseTypes.Count > 0;
-
-    public static ValueTrial? Of(ActorSystem system) =>
-        system.Settings.Setup.Get<Declarations>() is { HasValue: true, Value.Trial: { IsInUse: true } trial } ? trial : null;
 
     public void Add(Type baseType) => _baseTypes.Add(baseType);
 

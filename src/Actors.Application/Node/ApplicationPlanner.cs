@@ -3,7 +3,6 @@ using Actors.Contracts;
 using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Hosting.Http;
-using Actors.Inspection;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
@@ -138,10 +137,7 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
         foreach (var entity in declared.Durable.Values)
             Add(() => new DurableFeature(entity));
         if (declared.Durable.Count > 0)
-        {
             Add(() => new InboxFeature());
-            Add(() => new EntityViewFeature(declared, services));
-        }
 
         Add(() => new BacklogHealth(declared.Durable.Values));
         foreach (var make in declared.Features)

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Reflection;
 using Actors.Hosting;
-using Actors.Application.Tests;
 using Actors.Wire;
 using Akka.Configuration;
 using Xunit.Abstractions;
@@ -60,7 +59,7 @@ public sealed class RenamedAkkaTests(ITestOutputHelper output) : IDisposable
         await using var cluster = new MixedCluster();
         var node = await cluster.StartNodeAsync(DiaryApp.Declare);
 
-        var others = Uses.Except(NodePlan.Of(node.System).AkkaUses);
+        var others = Uses.Except(HostParts.Of(node.System).Plan.AkkaUses);
 
         AkkaUse[] atTheirOwnStart =
             [RegionPlugins.ForStandby, HandshakeErrors.Use, HandshakeShutdowns.Use, CertificateSources.Use, SimulatedRuns.Use];

@@ -1,4 +1,5 @@
 using Actors.EntityRuntime;
+using Actors.Hosting;
 using Actors.Persistence.Projections;
 using Actors.Application.Tests.Durable;
 using Actors.Replication;

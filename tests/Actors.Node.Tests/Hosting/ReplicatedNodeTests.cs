@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Text;
 using Actors.Clustering;
 using Actors.Hosting;
-using Actors.Hosting.Clients;
 using Actors.Hosting.Configuration;
 using Actors.Membership;
 using Actors.Replication;
@@ -213,7 +212,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         await ReadyAsync(node);
         using var system = ActorSystem.Create("client");
         var (inbox, jobs) = (Inbox.Create(system), new Jobs(TimeProvider.System, system.Log));
-        var peers = new ClientPeers((ExtendedActorSystem)system, null, jobs);
+        var peers = system.NewClientPeers(null, jobs);
         var visit = new Request(Visit.Kind, 1, default, RootFields.Encode(new Visit("demo", 0, 0, false, []).Write));
         var message = new Requests(Greeting.Group, peers.AddressOf(inbox.Receiver), 1, default, 0, [visit]);
 
@@ -223,7 +222,7 @@ public sealed class ReplicatedNodeTests : IDisposable
 
         for (var i = 0; i < Visits; i++)
             Assert.IsType<Replies>(await inbox.ReceiveAsync(TimeSpan.FromSeconds(10)));
-        Assert.Equal(2, ClientConnections.Of(node.Services.GetRequiredService<ActorSystem>()).Count);
+        Assert.Equal(2, HostParts.Of(node.Services.GetRequiredService<ActorSystem>()).ClientConnections.Count);
         await Task.WhenAll(jobs.StopAsync(), node.StopAsync());
     }
 

@@ -1,4 +1,5 @@
 using Actors.EntityRuntime;
+using Actors.Hosting;
 using Actors.Persistence.EntityStore;
 
 namespace Actors.Application.Tests.Durable;

@@ -115,7 +115,8 @@ public sealed class ProductionStateTests : NotebookTest
     private Task<EntityStart> StartOfAsync(string id = "books|ann") =>
         Journal.Unchecked[Journal.IndexOf(id)].Entities.ReadStartAsync(id);
 
-    private HostedState StateOf<TEntity>() => HostParts.Of(App.System).Entities.StateOf(new HostedClass("books", EntityClass.Of(typeof(TEntity))));
+    private HostedState StateOf<TEntity>() =>
+        HostParts.Of(App.System).Entities.StateOf(new HostedClass("books", EntityClass.Of(typeof(TEntity))));
 
     [Name("line-toggle")]
     internal sealed record Toggle(int[] Guests) : IRequest<string>;
@@ -154,6 +155,7 @@ public sealed class ProductionStateTests : NotebookTest
     [PersistenceId("book-{id}")]
     private sealed class Shouting(Knobs knobs, IServiceProvider services) : Notebook(knobs, services)
     {
-        protected override Notes Apply(Notes state, object change) => base.Apply(state, new Jotted(((Jotted)change).Text.ToUpperInvariant()));
+        protected override Notes Apply(Notes state, object change) =>
+            base.Apply(state, new Jotted(((Jotted)change).Text.ToUpperInvariant()));
     }
 }

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Reflection;
 using Actors.Broadcast;
+using Actors.Contracts;
 using Actors.Delivery;
 using Actors.EntityRuntime;
 using Actors.Hosting;

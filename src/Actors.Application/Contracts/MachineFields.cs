@@ -1,8 +1,7 @@
-using Actors.Contracts;
 using Actors.Typed;
 using Actors.Typed.RoundTrips;
 
-namespace Actors;
+namespace Actors.Contracts;
 
 /// <summary>Refuses a typed state machine whose calls change one of its fields, because no restart or other replica has that.</summary>
 internal static class MachineFields

@@ -1,11 +1,10 @@
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Actors.Contracts;
 using Actors.Typed;
 using Actors.Typed.RoundTrips;
 
-namespace Actors;
+namespace Actors.Contracts;
 
 /// <summary>Finds the private fields and comparers that JSON would lose, where a type shows that without any value.</summary>
 internal static class TypeLosses

@@ -42,7 +42,10 @@ internal sealed class SqlImport
         ActorSystem system, IHostedNode host, ProcessReports reports, SwitchGuard guard, ImportPlan plan, JournalGroups groups,
         IReadOnlyList<string> otherJournals)
     {
-        (_guard, _plan, _groups, _log) = (guard, plan, groups, Logging.GetLogger(system, typeof(SqlImport)));
+        _guard = guard;
+        _plan = plan;
+        _groups = groups;
+        _log = Logging.GetLogger(system, typeof(SqlImport));
         _sql = plan.Open(system.Settings.Config, _time);
         Node = host.Node.Id is { IsNone: false } node ? node.Value : "a client node";
         _admission = plan.Options.Switch ? null : new SqlAdmission(system, plan);

@@ -35,7 +35,7 @@ internal sealed class PluginSettings(Config config)
         .Select(setting => setting[..^".class".Length])
         .Order(StringComparer.Ordinal)];
 
-    /// <summary>The paths of all settings within a block whose last part is <paramref name="key"/>.</summary>
+    /// <summary>Finds a key in all blocks, and gives its full paths.</summary>
     public static IEnumerable<string> PathsOf(Config config, string key) =>
         Parts(config).SelectMany(part => PathsBelow(part.Root, "", key)).Distinct();
 

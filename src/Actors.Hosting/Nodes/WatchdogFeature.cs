@@ -27,26 +27,21 @@ internal sealed class WatchdogFeature : NodeFeature
     private static void Start(HostParts parts)
     {
         var host = parts.Disk;
+        var jobs = host.Node.Jobs;
         if (host.Files is { } files)
         {
-            Repeat("describe the store", LogSizeInterval, () => Describe(files, host.Labels));
-            VolumeMeter.Report(files.Volume, host.Settings.Node.Value, host.Node.Jobs.Stopping);
+            jobs.Repeat("describe the store", LogSizeInterval, () => Describe(files, host.Labels));
+            VolumeMeter.Report(files.Volume, host.Settings.Node.Value, jobs.Stopping);
 
             // The store measures as it writes. Compactions and other programs change the free space too.
-            Repeat("measure the volume", WatchdogTick.Interval, () => files.Volume.Measure());
+            jobs.Repeat("measure the volume", WatchdogTick.Interval, () => files.Volume.Measure());
         }
 
-        Repeat("look for calls that hang", WatchdogTick.Interval, () => EndProcessIfHung(host));
+        jobs.Repeat("look for calls that hang", WatchdogTick.Interval, () => EndProcessIfHung(host));
         if (!parts.Plan.Platform.HasRealTime)
             return;
         Precompiler.PrepareFailover();
         ProcessorWaits.Watch();
-
-        void Repeat(string name, TimeSpan pause, Action work) => host.Node.Jobs.Repeat(name, pause, _ =>
-        {
-            work();
-            return Task.CompletedTask;
-        });
     }
 
     // .NET cannot stop a thread, and an orderly stop would wait for it.

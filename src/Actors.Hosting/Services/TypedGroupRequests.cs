@@ -3,16 +3,14 @@ using Actors.Typed;
 using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace Actors.Hosting;
 
 /// <summary>Fails the start of a host when a service or endpoint asks for a typed group ambiguously, or by a wrong name.</summary>
 /// <remarks>The container would notice that only at the first request, when the release is rolled out.</remarks>
-internal sealed class TypedGroupRequests(IServiceCollection registered, IServiceProvider services) : IHostedLifecycleService
+internal sealed class TypedGroupRequests(IServiceCollection registered, IServiceProvider services) : StartedService
 {
-    // The web server has built its endpoints only now.
-    public Task StartedAsync(CancellationToken cancellationToken)
+    public override Task StartedAsync(CancellationToken cancellationToken)
     {
         var system = services.GetService<ActorSystem>();
         if (system is null || HostParts.Of(system).FeatureGroups.Count == 0)
@@ -21,16 +19,6 @@ internal sealed class TypedGroupRequests(IServiceCollection registered, IService
             Check(services.GetRequiredService<TypedGroups>(), parameter);
         return Task.CompletedTask;
     }
-
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     private static void Check(TypedGroups groups, ParameterInfo parameter)
     {

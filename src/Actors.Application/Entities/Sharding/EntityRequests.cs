@@ -2,14 +2,13 @@ using Actors.Hosting;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace Actors;
 
 /// <summary>Fails the start of a host when a service, an endpoint or an entity asks for entities that nobody has added.</summary>
-internal sealed class EntityRequests(IServiceCollection registered, IServiceProvider services) : IHostedLifecycleService
+internal sealed class EntityRequests(IServiceCollection registered, IServiceProvider services) : StartedService
 {
-    public Task StartedAsync(CancellationToken cancellationToken)
+    public override Task StartedAsync(CancellationToken cancellationToken)
     {
         var declared = services.GetRequiredService<ActorsBuilder>();
         var regions = services.GetRequiredService<ActorRegistry>().ToDictionary();
@@ -32,14 +31,4 @@ internal sealed class EntityRequests(IServiceCollection registered, IServiceProv
 
         return Task.CompletedTask;
     }
-
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }

@@ -8,7 +8,6 @@ using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -18,7 +17,7 @@ namespace Actors.Hosting.Http;
 /// The API in the web server of an application: maps its routes, refuses to start them unguarded, and announces their URL.
 /// </summary>
 internal sealed class MappedApi(IServiceProvider services, IOptions<ReplicationApiOptions> options, ILogger<MappedApi> log)
-    : IHostedLifecycleService, IStartupFilter
+    : StartedService, IStartupFilter
 {
     /// <summary>The route by which the prefixes are found. An enclosing group may have added to them.</summary>
     private const string Status = "/v1/status";
@@ -61,13 +60,13 @@ internal sealed class MappedApi(IServiceProvider services, IOptions<ReplicationA
         _prefix = mapped.Select(mount => mount.Prefix).FirstOrDefault();
     };
 
-    public Task StartingAsync(CancellationToken cancellationToken)
+    public override Task StartingAsync(CancellationToken cancellationToken)
     {
         HttpApi.Prepare(services);
         return Task.CompletedTask;
     }
 
-    public Task StartedAsync(CancellationToken cancellationToken)
+    public override Task StartedAsync(CancellationToken cancellationToken)
     {
         if (_prefix is null)
             return Task.CompletedTask;
@@ -80,14 +79,6 @@ internal sealed class MappedApi(IServiceProvider services, IOptions<ReplicationA
             node.Http = replication.HttpUrl;
         return Task.CompletedTask;
     }
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>The URL of the first TCP address of the server, with TLS if it has one. Empty for none.</summary>
     private string ListeningUrl(ActorSystem system) =>

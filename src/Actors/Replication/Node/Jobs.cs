@@ -36,6 +36,13 @@ internal sealed class Jobs(TimeProvider time, Action<string, Exception, bool> re
     /// <summary>Does the work once.</summary>
     public void Start(string name, Func<CancellationToken, Task> work) => Keep(RunAsync(name, work));
 
+    /// <summary>For work that never waits.</summary>
+    public void Repeat(string name, TimeSpan pause, Action work) => Repeat(name, pause, _ =>
+    {
+        work();
+        return Task.CompletedTask;
+    });
+
     /// <summary>Does the work now, and again after each pause. A failure ends only its round.</summary>
     public void Repeat(string name, TimeSpan pause, Func<CancellationToken, Task> work) => Start(name, async stop =>
     {

@@ -39,8 +39,9 @@ internal sealed class SqlImports(
 
     /// <summary>Null when this node has no such journal.</summary>
     /// <inheritdoc cref="ImportDiscard.RunAsync"/>
-    public Task<DiscardedImport>? Discard(string group, long? confirmed) =>
-        journals.FindJournal(group) is { } journal ? ImportDiscard.RunAsync(new ImportTarget(journal), confirmed, _guard, system.Log) : null;
+    public Task<DiscardedImport>? Discard(string group, long? confirmed) => journals.FindJournal(group) is { } journal
+        ? ImportDiscard.RunAsync(new ImportTarget(journal), confirmed, _guard, system.Log)
+        : null;
 
     /// <exception cref="ConfigurationException">The settings do not allow an import.</exception>
     public void Start(ImportPlan plan)

@@ -18,7 +18,7 @@ internal sealed class NamedAssemblies
         typeof(string[]), typeof(Done),
     ];
 
-    private static readonly string?[] Own = [typeof(NameAttribute).Assembly.GetName().Name, typeof(NamedAssemblies).Assembly.GetName().Name];
+    private static readonly string?[] Own = [typeof(NameAttribute).Assembly.GetName().Name, typeof(NamedCodec).Assembly.GetName().Name];
 
     private readonly HashSet<Assembly> _assemblies = [];
 

@@ -24,7 +24,7 @@ internal sealed class ClientConnections(ExtendedActorSystem system, GatewayPort 
     public void Serve(Senders receivers, Jobs jobs)
     {
         _receivers = receivers;
-        jobs.Repeat("close the connections of silent client nodes", TimeSpan.FromSeconds(1), () =>
+        jobs.RepeatAction("close the connections of silent client nodes", TimeSpan.FromSeconds(1), () =>
         {
             foreach (var connection in _open.Values.Where(connection => ++connection.Silence > LongestSilence))
                 connection.Close();

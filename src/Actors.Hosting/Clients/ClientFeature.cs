@@ -23,7 +23,7 @@ internal sealed class ClientFeature(ClientNodeSettings settings) : NodeFeature
         {
             yield return StartStep.In(NodeStage.Replication, parts => _ = parts.Client);
             if (JoinsNodes)
-                yield return StartStep.In(NodeStage.Membership, parts => ClientJoin.Start(parts.System, parts.Client.Node, parts.Plan.ContractGate));
+                yield return StartStep.In(NodeStage.Membership, Join);
         }
     }
 
@@ -46,4 +46,6 @@ internal sealed class ClientFeature(ClientNodeSettings settings) : NodeFeature
         // The Akka cluster may be that of the nodes, so Akka.Remote gets the same TLS.
         akka.WithTransport(settings.Tls).WithHostedDefaults();
     }
+
+    private static void Join(HostParts parts) => ClientJoin.Start(parts.System, parts.Client.Node, parts.Plan.ContractGate);
 }

@@ -35,7 +35,7 @@ internal sealed class ClientPeers : IPeers, IClosedPeers, INodeNetwork
         _gateways = gateways;
         var mark = _gateways.Open is null ? ClientFrames.FetchesParts : GatewayPort.ClientMark;
         _id = mark + RandomNumberGenerator.GetHexString(ClientFrames.IdLength - mark.Length, lowercase: true);
-        jobs.Repeat("close the connections to silent nodes", TimeSpan.FromSeconds(1), () =>
+        jobs.RepeatAction("close the connections to silent nodes", TimeSpan.FromSeconds(1), () =>
         {
             foreach (var connection in _connections.Values)
                 connection.Tick();

@@ -23,7 +23,8 @@ internal sealed class HostedDiskNode : IHostedNode
     private readonly ConcurrentQueue<GroupSettings> _featureGroups = [];
     private readonly NodePlan _plan;
 
-    public HostedDiskNode(ExtendedActorSystem system, NodePlan plan, SystemEnd end, DirectConnections connections, ClientConnections clients)
+    public HostedDiskNode(
+        ExtendedActorSystem system, NodePlan plan, SystemEnd end, DirectConnections connections, ClientConnections clients)
     {
         _plan = plan;
         var feature = plan.Find<DiskNodeFeature>()!;

@@ -30,14 +30,14 @@ internal sealed class WatchdogFeature : NodeFeature
         var jobs = host.Node.Jobs;
         if (host.Files is { } files)
         {
-            jobs.Repeat("describe the store", LogSizeInterval, () => Describe(files, host.Labels));
+            jobs.RepeatAction("describe the store", LogSizeInterval, () => Describe(files, host.Labels));
             VolumeMeter.Report(files.Volume, host.Settings.Node.Value, jobs.Stopping);
 
             // The store measures as it writes. Compactions and other programs change the free space too.
-            jobs.Repeat("measure the volume", WatchdogTick.Interval, () => files.Volume.Measure());
+            jobs.RepeatAction("measure the volume", WatchdogTick.Interval, () => files.Volume.Measure());
         }
 
-        jobs.Repeat("look for calls that hang", WatchdogTick.Interval, () => EndProcessIfHung(host));
+        jobs.RepeatAction("look for calls that hang", WatchdogTick.Interval, () => EndProcessIfHung(host));
         if (!parts.Plan.Platform.HasRealTime)
             return;
         Precompiler.PrepareFailover();

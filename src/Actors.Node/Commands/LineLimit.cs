@@ -40,6 +40,6 @@ internal sealed class LineLimit(Stream inner) : Stream
         _lineBytes = read.ContainsAny("\r\n"u8) ? 0 : _lineBytes + read.Length;
         return _lineBytes <= MaxBytes
             ? read.Length
-            : throw new CommandException(ExitCode.Usage, $"a line is longer than {MaxBytes >> 20} MiB: load a text file, with one key a line");
+            : throw new CommandException(ExitCode.Usage, $"a line is longer than {MaxBytes >> 20} MiB: load a text file");
     }
 }

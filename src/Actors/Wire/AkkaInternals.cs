@@ -153,7 +153,8 @@ internal static class AkkaInternals
     public static class TypeNames
     {
         public static readonly AkkaUse Use = new(Speed, "a node of the last release cannot read the failures of this node's entities");
-        public static readonly FieldInfo? Known = Use.Field<IDictionary<Type, string>>(typeof(Akka.Util.TypeExtensions), "ShortenedTypeNames");
+        public static readonly FieldInfo? Known =
+            Use.Field<IDictionary<Type, string>>(typeof(Akka.Util.TypeExtensions), "ShortenedTypeNames");
     }
 
     /// <summary>Tells a message from a stored value, by the namespace of the actor that converts it.</summary>

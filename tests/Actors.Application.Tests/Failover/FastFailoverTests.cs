@@ -26,7 +26,8 @@ public sealed class FastFailoverTests
         await fixture.RestartAsync();
 
         await Find<ShardRegion>(fixture).Ask<IActorRef>("self", Patience);
-        await Eventually.TrueAsync("the check is healthy", () => HostParts.Of(fixture.System).Failover.Health.Status is HealthStatus.Healthy);
+        await Eventually.TrueAsync(
+            "the check is healthy", () => HostParts.Of(fixture.System).Failover.Health.Status is HealthStatus.Healthy);
     }
 
     [Fact]

@@ -225,7 +225,8 @@ public sealed class ImportSwitchTests : SqlNode
         await StartAsync(Follow);
         await Eventually.TrueAsync("the events are copied", () => Report.Events == 3);
         await StartAsync(import: null, $"akka.persistence.journal.plugin = {JournalPlugins.Replicated.Journal}");
-        await Eventually.TrueAsync("the import shows", () => HostParts.Of(Sys).Imports.Report().Imports is [{ State: ImportStates.Unfinished }]);
+        await Eventually.TrueAsync(
+            "the import shows", () => HostParts.Of(Sys).Imports.Report().Imports is [{ State: ImportStates.Unfinished }]);
         var health = await ReadinessAsync();
         Assert.Equal(HealthStatus.Unhealthy, health.Status);
         Assert.Contains("run 'actors journal discard-import'", health.Description);

@@ -46,7 +46,8 @@ public abstract class SqlNode : JournalNode
     protected Task ShowAsync(string text) =>
         Eventually.TrueAsync($"the import shows '{text}'", () => Report.Lines.Any(line => line.Contains(text, StringComparison.Ordinal)));
 
-    private protected Task<ImportVerification> VerifyAsync() => HostParts.Of(Sys).Imports.Find(PluginSettings.FirstGroup)!.VerifyAsync(default);
+    private protected Task<ImportVerification> VerifyAsync() =>
+        HostParts.Of(Sys).Imports.Find(PluginSettings.FirstGroup)!.VerifyAsync(default);
 
     private protected Task<DiscardedImport> DiscardAsync(long? events = null) =>
         HostParts.Of(Sys).Imports.Discard(PluginSettings.FirstGroup, events)!;

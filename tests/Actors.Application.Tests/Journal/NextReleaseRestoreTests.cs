@@ -95,7 +95,8 @@ public sealed class NextReleaseRestoreTests : ProjectionNode
     public async Task A_copy_retires_with_its_state_machine_and_fails_no_backup(bool isKeyspace)
     {
         Options = isKeyspace ? all => all.AddKeyspace("stock", () => new ItemCount()) : all => all.AddGroup("stock", () => new ItemCount());
-        await BackUpAsync(before: () => UntilAsync(() => HostParts.Of(Sys).Health.ReadyAsync(), health => health.Status is HealthStatus.Healthy));
+        await BackUpAsync(before: () =>
+            UntilAsync(() => HostParts.Of(Sys).Health.ReadyAsync(), health => health.Status is HealthStatus.Healthy));
         await Sys.GetClusterAdmin().RestoreAsync(Backups, new() { Selection = BackupSelection.Of("stock", isKeyspace), As = "copy" });
         Options = _ => { };
 

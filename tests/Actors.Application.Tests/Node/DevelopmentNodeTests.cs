@@ -45,7 +45,8 @@ public sealed class DevelopmentNodeTests : IDisposable
             using var http = new HttpClient();
             Assert.Contains("<html", await http.GetStringAsync($"http://127.0.0.1:{port}/"));
             Assert.Contains("stock", await http.GetStringAsync($"http://127.0.0.1:{port}/v1/status"));
-            await Eventually.TrueAsync("the node is ready", async () => (await HostParts.Of(system).Health.ReadyAsync()).Description is null);
+            await Eventually.TrueAsync(
+                "the node is ready", async () => (await HostParts.Of(system).Health.ReadyAsync()).Description is null);
             Assert.All(Warnings.Of(system, source => !WarnsOfDelays(source)), Assert.Fail);
             await host.StopAsync();
         }

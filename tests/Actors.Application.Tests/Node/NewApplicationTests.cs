@@ -187,7 +187,8 @@ public sealed class NewApplicationTests : IDisposable
         Assert.Contains("'lossy' cannot be written", (await RefusalAsync(new Lossy().With(1))).Message);
         Assert.Contains(
             "maximum-frame-size", Assert.Throws<SerializationException>(() => app["ann"].Tell(new string('x', 128_000))).Message);
-        var atStart = Assert.Throws<ConfigurationException>(() => HostParts.Of(app.System).MessageCheck.RequireNames([typeof(Generic<int>)]));
+        var atStart = Assert.Throws<ConfigurationException>(
+            () => HostParts.Of(app.System).MessageCheck.RequireNames([typeof(Generic<int>)]));
         Assert.Matches("^the request .*Generic.* give it .Name.*; the reply of .*, List<Int32>, has no declared name", atStart.Message);
 
         Task<SerializationException> RefusalAsync(IRequest<object> request) =>

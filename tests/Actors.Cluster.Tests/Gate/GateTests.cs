@@ -57,7 +57,8 @@ public sealed class GateTests
             ("echo >>src/Imported/Code.cs", "build checks format manual Two"),
             ("echo >>src/Unused/Code.cs", "build checks format manual"),
             ("echo >src/Unused/linked.txt", "build checks format manual Two"),
-            ("mkdir -p src/Actors.Application/Topics; echo >>src/Actors.Application/Topics/Code.cs", "applications build checks format manual museum-applications"),
+            ("mkdir -p src/Actors.Application/Topics; echo >>src/Actors.Application/Topics/Code.cs",
+                "applications build checks format manual museum-applications"),
             ("echo >tests/One.Tests/approved.txt", "applications build checks format manual One"),
             ("rm src/Library/Code.cs", Everything),
         ];

@@ -16,7 +16,8 @@ internal static class SourceTree
     public static string Framework { get; } = new DirectoryInfo(AppContext.BaseDirectory).Name;
 
     /// <summary>In the gate, it fails in a step that a change of <c>Actors.Application</c> would not repeat.</summary>
-    public static void RequireApplicationCode() => Assert.True(File.Exists(ManualPage.FileOf("src/Actors.Application/Entities/Runtime/EntityActor.cs")));
+    public static void RequireApplicationCode() =>
+        Assert.True(File.Exists(ManualPage.FileOf("src/Actors.Application/Entities/Runtime/EntityActor.cs")));
 
     public static void NeedsHistory(string commit) => Needs.RequireOnLinux(
         Needs.OnPath("git") && SystemTool.Succeeds([.. Git, "cat-file", "-e", commit]),

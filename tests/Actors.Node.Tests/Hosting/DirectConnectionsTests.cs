@@ -201,7 +201,8 @@ public sealed class DirectConnectionsTests : RealTimeTest
     {
         var other = StartOther();
         var before = Process.GetCurrentProcess().Threads.Count;
-        var idle = Enumerable.Range(0, 600).Select(_ => new TcpClient("127.0.0.1", HostParts.Of(other).DirectConnections.Listener!.Port)).ToList();
+        var idle = Enumerable.Range(0, 600)
+            .Select(_ => new TcpClient("127.0.0.1", HostParts.Of(other).DirectConnections.Listener!.Port)).ToList();
 
         await ConnectAsync(ReplicaOn(other));
 
@@ -268,7 +269,8 @@ public sealed class DirectConnectionsTests : RealTimeTest
     private IActorRef ReplicaOn(ActorSystem other, ActorSystem? from = null)
     {
         var address = Loopback.AddressOf(other);
-        return (from ?? Sys).NewRemotePeers(new Dictionary<NodeId, NodeAddress> { [Other] = new(address.Host, address.Port!.Value) }).Replica(Other, Group);
+        return (from ?? Sys).NewRemotePeers(new Dictionary<NodeId, NodeAddress> { [Other] = new(address.Host, address.Port!.Value) })
+            .Replica(Other, Group);
     }
 
     /// <summary>Sends messages until they take a direct connection. Afterwards none is on its way.</summary>

@@ -156,7 +156,8 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
     /// <summary>Submits a command as soon as the node is ready.</summary>
     private static async Task<long> SubmitAsync(IHost host)
     {
-        await new Poller(Limit).UntilAsync(async () => (await HostParts.Of(SystemOf(host)).Health.ReadyAsync()).Status is HealthStatus.Healthy);
+        await new Poller(Limit)
+            .UntilAsync(async () => (await HostParts.Of(SystemOf(host)).Health.ReadyAsync()).Status is HealthStatus.Healthy);
         return await new TypedGroup<string, long>(SystemOf(host).GetReplication().Group("mails")).SubmitAsync("mail", timeout: Limit);
     }
 

@@ -175,7 +175,7 @@ public sealed class LoadTests : CommandTest
     {
         Needs.Unix("for /dev/zero");
         var (exitCode, _, error) = await LoadAsync("load", "/dev/zero");
-        Assert.Equal((2, "a line is longer than 16 MiB: load a text file, with one key a line\n"), (exitCode, error));
+        Assert.Equal((2, "a line is longer than 16 MiB: load a text file\n"), (exitCode, error));
     }
 
     [Fact, Gate]

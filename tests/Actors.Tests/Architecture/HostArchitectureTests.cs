@@ -13,7 +13,7 @@ public sealed partial class HostArchitectureTests
     private const string Project = "src/Actors.Application";
     private const int MaxLookUps = 40;
 
-    /// <summary>Folder → the folders it may use besides itself. Features, routes, borders and the folders that compose may use all.</summary>
+    /// <summary>Folder → the folders it may use besides itself. Features, routes, borders, Node and Http may use all.</summary>
     private static readonly Dictionary<string, string[]> MayUse = new()
     {
         ["Platform"] = [],

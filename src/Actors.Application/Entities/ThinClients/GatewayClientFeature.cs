@@ -42,7 +42,7 @@ internal sealed class GatewayClientFeature(bool isThin, IEnumerable<string> topi
         var router = parts.Router;
         var client = parts.Client.Client;
         router.Start(client);
-        client.Node.Jobs.Repeat("review the calls", SweepInterval, () => router.Sweep(SweepInterval));
+        client.Node.Jobs.RepeatAction("review the calls", SweepInterval, () => router.Sweep(SweepInterval));
         CoordinatedShutdown.Get(parts.System).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "tells", () => DrainAsync(router));
     }
 

@@ -36,8 +36,8 @@ internal sealed class Jobs(TimeProvider time, Action<string, Exception, bool> re
     /// <summary>Does the work once.</summary>
     public void Start(string name, Func<CancellationToken, Task> work) => Keep(RunAsync(name, work));
 
-    /// <summary>For work that never waits.</summary>
-    public void Repeat(string name, TimeSpan pause, Action work) => Repeat(name, pause, _ =>
+    /// <summary>As <see cref="Repeat"/>, for work that never waits.</summary>
+    public void RepeatAction(string name, TimeSpan pause, Action work) => Repeat(name, pause, _ =>
     {
         work();
         return Task.CompletedTask;

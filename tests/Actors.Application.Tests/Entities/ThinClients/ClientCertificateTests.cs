@@ -106,7 +106,8 @@ public sealed class ClientCertificateTests : FrontEndTest
         await Eventually.TrueAsync("the old connections are closed", () =>
             nodes.Any(node => node.Log.Any(line => line.Text.Contains("is no longer trusted", StringComparison.Ordinal))));
         await Eventually.TrueAsync("all use their new certificates", () => nodes.Index().All(node =>
-            HostParts.Of(node.Item.System).Plan.Settings!.Tls!.Certificate.Equals(NodeIdentity.Load(next.Folder, $"n{node.Index}").Certificate)));
+            HostParts.Of(node.Item.System).Plan.Settings!.Tls!.Certificate
+                .Equals(NodeIdentity.Load(next.Folder, $"n{node.Index}").Certificate)));
         foreach (var (index, node) in nodes.Index())
             Assert.Equal(index + 1, (await node.Get<Entities<IBook>>()["ann"].Ask(new Script("record a"))).Lines.Count);
         Assert.All(nodes, node => Assert.Equal(3, node.Cluster.State.Members.Count));

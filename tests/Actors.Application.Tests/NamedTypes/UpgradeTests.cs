@@ -1,5 +1,3 @@
-using Actors.EntityRuntime;
-using Actors.Hosting;
 using Actors.Persistence.Projections;
 using Actors.Application.Tests.Durable;
 using Actors.Replication;

@@ -18,7 +18,7 @@ public sealed partial class HostArchitectureTests
     {
         ["Platform"] = [],
         ["NamedTypes"] = [],
-        ["CodeChecks"] = ["Entities"],
+        ["CodeChecks"] = ["Entities", "NamedTypes"],
         ["Journal"] = ["NamedTypes", "Entities/Store", "Failover", "Import", "Leases", "PersistentActors", "Projections"],
         ["Entities/Store"] = ["Journal"],
         ["Leases"] = ["Journal"],

@@ -1,6 +1,5 @@
 using System.Reflection;
 using Actors.Hosting;
-using Actors.Typed;
 using Actors.Typed.RoundTrips;
 
 namespace Actors;

@@ -1,4 +1,3 @@
-using Actors.Hosting.Monitoring;
 using Akka.Actor;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;

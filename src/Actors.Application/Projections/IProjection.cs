@@ -2,7 +2,6 @@ using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using Actors.Replication;
 using Actors.Typed;
-using Akka.Configuration;
 using Akka.Persistence.Query;
 
 namespace Actors.Persistence.Projections;

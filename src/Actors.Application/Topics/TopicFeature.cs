@@ -4,7 +4,6 @@ using Actors.Broadcast;
 using Actors.Hosting;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 

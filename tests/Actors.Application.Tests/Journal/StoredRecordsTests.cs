@@ -1,10 +1,10 @@
+using Actors.Application.Tests.Durable;
 using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
 using Actors.Persistence.Projections;
-using Actors.Application.Tests.Durable;
 using Actors.Typed;
 using Akka.Actor;
 using Akka.Persistence;

@@ -1,6 +1,6 @@
 using System.Data.Common;
-using Actors.Persistence.Projections;
 using Actors.Application.Tests.Durable;
+using Actors.Persistence.Projections;
 using Actors.Typed;
 using Akka.Persistence.Query;
 using Akka.Streams;

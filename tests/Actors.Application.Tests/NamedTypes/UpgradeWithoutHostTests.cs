@@ -1,6 +1,6 @@
+using Actors.Application.Tests.Durable;
 using Actors.EntityRuntime;
 using Actors.Hosting.NamedTypes;
-using Actors.Application.Tests.Durable;
 using Actors.Typed;
 using Akka.Configuration;
 

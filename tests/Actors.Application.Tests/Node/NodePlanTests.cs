@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Actors.Hosting;
-using Actors.Application.Tests;
 using Actors.TestKit;
 using Actors.Timing;
 using Akka.Actor;

@@ -1,5 +1,5 @@
-using Actors.Broadcast;
 using Actors.Application.Tests.Durable;
+using Actors.Broadcast;
 using Xunit.Abstractions;
 
 namespace Actors.Application.Tests.FrontEnds;

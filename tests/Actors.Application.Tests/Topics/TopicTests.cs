@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
+using Actors.Application.Tests.Durable;
 using Actors.Broadcast;
 using Actors.Hosting;
-using Actors.Application.Tests.Durable;
 using Actors.Prices;
 using Actors.Replication;
 using Actors.Replication.Operations;

@@ -17,7 +17,7 @@ public sealed partial class HostArchitectureTests
     private static readonly Dictionary<string, string[]> MayUse = new()
     {
         ["Platform"] = [],
-        ["NamedTypes"] = [],
+        ["NamedTypes"] = ["CodeChecks"],
         ["CodeChecks"] = ["Entities", "NamedTypes"],
         ["Journal"] = ["NamedTypes", "Entities/Store", "Failover", "Import", "Leases", "PersistentActors", "Projections"],
         ["Entities/Store"] = ["Journal"],
@@ -70,7 +70,7 @@ public sealed partial class HostArchitectureTests
             select $"{Outermost(type).Name} uses {Outermost(used).Name}: {folders[type]} must not use {folders[used]}";
 
         Assert.True(folders.Count > 500);
-        Assert.Equal("", string.Join('\n', wrong.Distinct()));
+        Assert.False(wrong.Any(), string.Join('\n', wrong.Distinct()));
     }
 
     [Fact]

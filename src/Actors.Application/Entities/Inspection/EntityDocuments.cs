@@ -1,7 +1,4 @@
 using System.Text.Json;
-using Actors.Replication.Backlog;
-using Actors.Replication.Operations;
-using Akka.Actor;
 
 namespace Actors.Persistence;
 

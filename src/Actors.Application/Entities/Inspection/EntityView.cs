@@ -1,7 +1,6 @@
 using System.Globalization;
 using Actors.Clustering;
 using Actors.EntityRuntime;
-using Actors.Hosting.Monitoring;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Projections;

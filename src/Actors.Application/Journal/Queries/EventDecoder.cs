@@ -1,5 +1,4 @@
 using Actors.Hosting.NamedTypes;
-using Akka.Actor;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 

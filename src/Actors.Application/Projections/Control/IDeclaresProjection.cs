@@ -1,6 +1,3 @@
-using Actors.Typed;
-using Akka.Actor;
-
 namespace Actors.Hosting.Projections;
 
 /// <summary>A feature that adds a projection to this node's program.</summary>

@@ -1,9 +1,9 @@
 using System.Globalization;
+using Actors.Application.Tests.Durable;
 using Actors.Calls;
 using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Persistence.EntityStore;
-using Actors.Application.Tests.Durable;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;

@@ -1,5 +1,5 @@
-using Actors.Persistence.Projections;
 using Actors.Application.Tests.Durable;
+using Actors.Persistence.Projections;
 using Actors.TestKit;
 using Akka.Actor;
 using Akka.Persistence.Query;

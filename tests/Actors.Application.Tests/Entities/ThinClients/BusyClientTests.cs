@@ -1,10 +1,10 @@
 using System.IO.Pipelines;
+using Actors.Application.Tests.Durable;
 using Actors.Calls;
 using Actors.Flow;
 using Actors.Hosting;
 using Actors.Hosting.Clients;
 using Actors.Hosting.Connections;
-using Actors.Application.Tests.Durable;
 using Actors.ThinClients;
 using Akka.Actor;
 using Akka.Hosting;

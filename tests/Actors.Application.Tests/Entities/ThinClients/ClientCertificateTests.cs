@@ -1,8 +1,8 @@
 using System.Net;
+using Actors.Application.Tests.Durable;
 using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Node;
-using Actors.Application.Tests.Durable;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Akka.Configuration;

@@ -1,6 +1,6 @@
+using Actors.Application.Tests.Durable;
 using Actors.Hosting;
 using Actors.Persistence.Projections;
-using Actors.Application.Tests.Durable;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Typed;

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
-using Actors.Calls;
 using Actors.Application.Tests.Contracts;
 using Actors.Application.Tests.Durable;
+using Actors.Calls;
 using Actors.Hosting;
 using Actors.Replication.Operations;
 using Actors.ThinClients;

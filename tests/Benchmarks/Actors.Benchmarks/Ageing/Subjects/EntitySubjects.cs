@@ -1,6 +1,5 @@
 using System.Text;
 using Actors.Hosting;
-using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Wire;
 using Akka.Hosting;

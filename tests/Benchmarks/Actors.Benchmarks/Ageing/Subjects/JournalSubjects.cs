@@ -1,7 +1,6 @@
 using Actors.Backups;
 using Actors.Hosting;
 using Actors.Hosting.Projections;
-using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Projections;
 using Actors.Replication;

@@ -5,7 +5,6 @@ using Actors.Edge.Control;
 using Actors.Edge.Settings;
 using Actors.Hosting;
 using Actors.Membership;
-using Actors.Persistence;
 using Actors.Replication.Order;
 using Akka.Actor;
 using Akka.Coordination;

@@ -4,7 +4,6 @@ using Actors.Benchmarks.Growth.Visits;
 using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Membership;
-using Actors.Persistence;
 using Actors.Replication;
 using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;

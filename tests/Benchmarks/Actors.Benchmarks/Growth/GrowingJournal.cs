@@ -1,4 +1,3 @@
-using Actors.Persistence;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Actors.Benchmarks.Systems;
 using Actors.Hosting;
 using Actors.Hosting.Monitoring;
-using Actors.Persistence;
 using Actors.Persistence.Import;
 using Akka.Actor;
 using Akka.Cluster.Hosting;

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using Actors.Membership;
-using Actors.Persistence;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;

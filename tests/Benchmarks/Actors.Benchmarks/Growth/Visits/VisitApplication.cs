@@ -5,7 +5,6 @@ using System.Text.Json.Serialization;
 using Actors.Benchmarks.Journals;
 using Actors.Hosting;
 using Actors.Membership;
-using Actors.Persistence;
 using Actors.Replication;
 using Akka.Actor;
 using Akka.Hosting;

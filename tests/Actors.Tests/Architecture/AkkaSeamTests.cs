@@ -20,7 +20,10 @@ public sealed partial class AkkaSeamTests
         "nameof(MemberwiseClone)", "GetMethod(nameof(ToString)", "typeof(EntityClass).", "frame.GetMethod()", "$\"ShouldSerialize{",
         "const BindingFlags Static =", "const BindingFlags Any =", "const BindingFlags Own =", "k__BackingField\", Own)",
         "GetProperty(\"Instance\", Static)", "var fields = type.GetFields(", "GetProperty(\"Count\")", "error.GetType().GetProperty(",
-        "connection.GetType().Name",
+        "connection.GetType().Name", "GetMember(name, MemberTypes.Property", "GetMember(method.Name, MemberTypes.Method",
+
+        // The checks of code allow calls of these loggers.
+        "\"Akka.Event.\", \"Serilog.\"",
     ];
 
     [Fact, Gate]

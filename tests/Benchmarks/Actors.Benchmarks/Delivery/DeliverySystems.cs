@@ -37,7 +37,7 @@ internal static class DeliverySystems
         var counter = actors.ActorOf(Props.Create(() => new Counter()), "counter");
         if (system == Ours)
         {
-            new ReliableDelivery(actors).Receiver(ReceiverName, counter, PayloadCodec.Bytes, Settings);
+            new ReliableDelivery(actors).Receiver(ReceiverName, counter, Actors.Delivery.PayloadCodec.Bytes, Settings);
             return;
         }
 
@@ -49,7 +49,8 @@ internal static class DeliverySystems
     public static IActorRef StartSender(ActorSystem actors, string system, IActorRef receiver)
     {
         if (system == Ours)
-            return new ReliableDelivery(actors).Sender("bench", receiver.Path.ToSerializationFormat(), PayloadCodec.Bytes, Settings);
+            return new ReliableDelivery(actors).Sender("bench", receiver.Path.ToSerializationFormat(),
+            Actors.Delivery.PayloadCodec.Bytes, Settings);
         var controller = actors.ActorOf(ProducerController.Create<byte[]>(actors, "bench", Option<Props>.None));
         var producer = actors.ActorOf(Props.Create(() => new Producer()));
         controller.Tell(new ProducerController.RegisterConsumer<byte[]>(receiver));

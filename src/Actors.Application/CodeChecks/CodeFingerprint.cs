@@ -2,6 +2,7 @@ using System.IO.Hashing;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Actors;
 
@@ -51,6 +52,8 @@ internal sealed class CodeFingerprint(CodeWalk walk)
         {
             var compiled = walk.Read(method);
             Add(Describe(method));
+            if (method.GetCustomAttribute<GeneratedRegexAttribute>() is { } regex)
+                Add($"{regex.Pattern} {regex.Options}");
             compiled.Instructions.ForEach(Add);
             foreach (var clause in compiled.Body?.ExceptionHandlingClauses ?? [])
             {
@@ -73,6 +76,11 @@ internal sealed class CodeFingerprint(CodeWalk walk)
         Include(walk.TargetsOf(instruction).Where(target => !target.IsConstructor || !walk.Classes.Contains(target.DeclaringType)));
         if (instruction.Operand is FieldInfo field)
             Include([field]);
+
+        // Code has the numbers of an enum. A library that gets its type may use the names.
+        Type[] named = instruction.Operand is Type type ? [type] : (instruction.Callee as MethodInfo)?.GetGenericArguments() ?? [];
+        foreach (var each in named.Where(each => each.IsEnum && walk.IsOfApplication(each)))
+            Add(string.Join(',', Enum.GetValues(each).Cast<Enum>().Select(value => $"{value}={value:D}")));
     }
 
     private void Add(string line) => _hash.Append(Encoding.UTF8.GetBytes($"{line.Length} {line}"));

@@ -111,13 +111,15 @@ internal sealed class CodeWalk(Type owner, Type? state = null)
         return targets.Where(target => IsOfApplication(target.DeclaringType)).Select(Bounded);
     }
 
-    /// <summary>The constructors that can give a static field, or one of the class, its first value, cut after each field.</summary>
+    /// <summary>The constructors that can give a field of the application its first value, cut after each field.</summary>
     public IEnumerable<(MethodBase Constructor, List<IlInstruction> Code)> InitializersAround(FieldInfo field)
     {
         var type = field.DeclaringType!;
-        var isKnown = field.IsStatic ? IsOfApplication(type) && !IsGenerated(type) : Classes.Contains(type) && !IsService(field);
-        var constructors = (field.IsStatic ? [type] : Classes).SelectMany(each => each.GetConstructors(Declared));
-        foreach (var constructor in isKnown ? constructors.Where(each => each.IsStatic == field.IsStatic) : [])
+        if (!IsOfApplication(type) || IsGenerated(type) || IsService(field))
+            yield break;
+        var owners = !field.IsStatic && Classes.Contains(type) ? Classes : [type];
+        var constructors = owners.SelectMany(each => each.GetConstructors(Declared));
+        foreach (var constructor in constructors.Where(each => each.IsStatic == field.IsStatic))
         {
             List<IlInstruction> code = [];
             foreach (var each in Read(constructor).Instructions)

@@ -13,6 +13,7 @@ internal sealed class DeterminismCheck(CodeWalk walk)
     private readonly Dictionary<(MethodBase Method, string Shared, bool IsInitializer), FieldInfo?> _results = [];
 
     private readonly HashSet<FieldInfo> _initialized = [];
+    private readonly HashSet<string> _constructed = [];
     private readonly List<string> _effects = [];
     private readonly List<string> _casts = [];
 
@@ -88,13 +89,40 @@ internal sealed class DeterminismCheck(CodeWalk walk)
             { Callee: not null } => inputs,
             _ => [],
         };
+        if (each.Kind is "newobj" && OverwrittenAfter(each) is [_, ..] overwritten)
+            return ScanConstructor(each.Callee!, arguments, overwritten);
         var isOwnConstructor = each.Callee is ConstructorInfo && walk.Classes.Contains(each.Callee.DeclaringType);
         return isOwnConstructor ? null : walk.TargetsOf(each).Select(target => Visit(target, arguments)).ToList().FirstOrDefault();
     }
 
+    /// <summary>The members that an object initializer sets on each path.</summary>
+    private List<string> OverwrittenAfter(IlInstruction creation)
+    {
+        if (!walk.IsOfApplication(creation.Callee?.DeclaringType) || walk.Classes.Contains(creation.Callee!.DeclaringType))
+            return [];
+        var certain = creation.Later().TakeWhile(each => each.Operand is not int[]).Intersect(creation.Users);
+        var setters = certain.Where(each => each.Inputs[0].Contains(creation)).Select(each => each.Callee?.Name).OfType<string>();
+        return [.. setters.Where(name => name.StartsWith("set_", StringComparison.Ordinal)).Select(name => name["set_".Length..])];
+    }
+
+    // As in 'new Line { Id = change.Id }', where the default of Id is a new one.
+    private FieldInfo? ScanConstructor(MethodBase constructor, FieldInfo?[] arguments, List<string> overwritten)
+    {
+        if (!_constructed.Add($"{constructor.DeclaringType} {constructor} {string.Join(' ', overwritten)}"))
+            return null;
+        var code = walk.Read(constructor).Instructions;
+        var defaults = code.Where(each => each is { Kind: "stfld", Operand: FieldInfo field } && IsOverwritten(field));
+        var unused = defaults.SelectMany(store => store.Inputs[1]).Where(maker => maker.Users.Count == 1);
+        return Scan(constructor, [.. code.Except(unused)], arguments);
+
+        bool IsOverwritten(FieldInfo field) => CodeWalk.IsGenerated(field) && overwritten.Contains(StateFields.NameOf(field));
+    }
+
     private void VisitInitializer(FieldInfo field)
     {
-        if (!_initialized.Add(field) || IsCache(field))
+        // The object of any other field may come from an event, whose initializers do not count.
+        var isOfCode = field.IsStatic || walk.Classes.Contains(field.DeclaringType);
+        if (!isOfCode || !_initialized.Add(field) || IsCache(field))
             return;
         var wasInInitializer = _isInInitializer;
         _isInInitializer = true;
@@ -117,6 +145,7 @@ internal sealed class DeterminismCheck(CodeWalk walk)
         { Kind: "ldfld" or "ldflda", Operand: FieldInfo field } => first is null || IsCache(field) ? null : first,
         { Kind: "ret" or "castclass" or "isinst" or "ldelema" } or { Code.Name: "ldelem.ref" } => first,
         { Callee.Name: "GetService" or "GetRequiredService" } => first,
+        { Callee: MethodInfo callee } when !walk.IsOfApplication(callee.DeclaringType) && LibraryCalls.GivesItem(callee) => first,
         { Callee: MethodInfo { IsSpecialName: true, IsStatic: false, ReturnType.IsValueType: false } getter } =>
             walk.IsOfApplication(getter.DeclaringType) ? null : first,
         _ => null,
@@ -134,7 +163,8 @@ internal sealed class DeterminismCheck(CodeWalk walk)
     {
         if (each.Operand is not MethodBase callee || walk.IsOfApplication(callee.DeclaringType))
             return;
-        if (LibraryCalls.Varies(callee) && !LibraryCalls.IsOnlyReported(each))
+        var varies = LibraryCalls.Varies(callee) || LibraryCalls.HashesText(each);
+        if (varies && !LibraryCalls.IsOnlyReported(each))
             _effects.Add($"{CodeWalk.NameOf(method)} calls {NameOf(callee)}");
         if (LibraryCalls.IsDecimalCast(callee) && !LibraryCalls.IsOnlyReported(each))
             _casts.Add(CodeWalk.NameOf(method));

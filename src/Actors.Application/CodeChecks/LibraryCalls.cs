@@ -12,7 +12,8 @@ internal static class LibraryCalls
     private static readonly HashSet<string> Varying =
     [
         "get_Now", "get_UtcNow", "get_Today", "GetUtcNow", "GetLocalNow", "GetTimestamp", "GetCurrentInstant", "get_TickCount",
-        "get_TickCount64", "NewGuid", "CreateVersion7", "NewUlid", "GenerateNewId", "GetRandomFileName",
+        "get_TickCount64", "NewGuid", "CreateVersion7", "NewUlid", "GenerateNewId", "GetRandomFileName", "get_ProcessId",
+        "get_MachineName",
     ];
 
     private static readonly HashSet<string> Changing =
@@ -21,6 +22,11 @@ internal static class LibraryCalls
         "IntersectWith", "Pop", "Push", "Remove", "RemoveAll", "RemoveAt", "RemoveFirst", "RemoveLast", "RemoveRange", "RemoveWhere",
         "Reverse", "Sort", "TryAdd", "TryDequeue", "TryPop", "TryRemove", "TryTake", "TryUpdate", "TryWrite", "UnionWith",
         "Publish", "SaveChanges", "Send", "Set", "SetString", "Tell",
+    ];
+
+    private static readonly HashSet<string> Selecting =
+    [
+        "ElementAt", "Find", "First", "FirstOrDefault", "GetValueOrDefault", "Last", "LastOrDefault", "Single", "SingleOrDefault", "Where",
     ];
 
     private static readonly string[] TelemetryNamespaces =
@@ -37,8 +43,25 @@ internal static class LibraryCalls
             return method.Name is "get_Shared" || (method.IsConstructor && method.GetParameters() is []);
         if (type == typeof(Stopwatch))
             return method.Name is "GetTimestamp" || method.Name.StartsWith("get_Elapsed", StringComparison.Ordinal);
+        if (type == typeof(HashCode))
+            return method.Name is "Combine" or "ToHashCode";
+        if (type == typeof(Enumerable))
+            return method.Name is "Shuffle";
         return type == typeof(RandomNumberGenerator) || Varying.Contains(method.Name);
     }
+
+    /// <summary>The hash code of a text differs between processes.</summary>
+    public static bool HashesText(IlInstruction call)
+    {
+        if (call is not { Callee.Name: nameof(GetHashCode), Inputs: [var receivers, ..] })
+            return false;
+        var types = receivers.Select(maker => (maker.Callee as MethodInfo)?.ReturnType ?? (maker.Operand as FieldInfo)?.FieldType);
+        return types.Contains(typeof(string));
+    }
+
+    /// <summary>True when the result is an object in the collection that the method gets first, or leads to those.</summary>
+    public static bool GivesItem(MethodInfo method) =>
+        method.Name is "GetEnumerator" || (Selecting.Contains(method.Name) && !method.ReturnType.IsValueType);
 
     /// <summary>True for the conversions of a <c>double</c> or <c>float</c> to a <c>decimal</c>, which .NET 11 has changed.</summary>
     public static bool IsDecimalCast(MethodBase method)
@@ -72,7 +95,7 @@ internal static class LibraryCalls
         return isTask || isAwaitable || HasTask(type.GetElementType()) || type.GenericTypeArguments.Any(HasTask);
     }
 
-    /// <summary>True when the result of an instruction goes only into logs, metrics and traces.</summary>
+    /// <summary>True when the result of an instruction goes only into logs, metrics, traces and thrown exceptions.</summary>
     public static bool IsOnlyReported(IlInstruction value) => value.Users.Count > 0 && value.Users.TrueForAll(user => Reports(user, value));
 
     private static bool IsTelemetry(MethodBase method)
@@ -85,7 +108,7 @@ internal static class LibraryCalls
 
     private static bool Reports(IlInstruction user, IlInstruction value)
     {
-        if (user.Callee is { } callee && IsTelemetry(callee))
+        if (user.Kind is "throw" || (user.Callee is { } callee && IsTelemetry(callee)))
             return true;
         if (user.Kind is "stelem")      // the arguments of a log's message
             return user.Inputs[0] is [{ Kind: "newarr" } array] && (array == value || IsOnlyReported(array));

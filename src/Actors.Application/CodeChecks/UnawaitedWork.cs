@@ -29,11 +29,22 @@ internal sealed class UnawaitedWork(CodeWalk walk)
         null => false,
     };
 
+    // With an async lambda, the task of StartNew ends at the lambda's first await.
+    private static bool DropsInnerTask(IlInstruction start)
+    {
+        if (start.Callee is not MethodInfo { Name: nameof(TaskFactory.StartNew), ReturnType.GenericTypeArguments: [var inner] })
+            return false;
+        var results = start.Later().Where(each => each.Callee?.Name is "GetResult" or "Await");
+        var isUnwrapped = start.Users.Exists(user => user.Callee?.Name is nameof(TaskExtensions.Unwrap));
+        return LibraryCalls.HasTask(inner) && !isUnwrapped && results.FirstOrDefault() is { Users: [] };
+    }
+
     // A task that is stored, returned or passed on counts as awaited, because other code may do that.
     private bool IsAwaited(IlInstruction task) => task.Users.Exists(user => user switch
     {
         { Callee.Name: "Await" or "get_Result" } => true,
         { Callee: { } callee } when walk.IsOfApplication(callee.DeclaringType) => true,
+        { Callee.Name: nameof(Task.WhenAny) } => false,
         _ when GivesTask(user) => IsAwaited(user),
         { Callee.IsSpecialName: true, Callee.IsConstructor: false } => user.Callee.Name.StartsWith("set_", StringComparison.Ordinal),
         { Callee.Name: "Count" or "Any" } => user.Inputs.Length > 1,
@@ -57,7 +68,7 @@ internal sealed class UnawaitedWork(CodeWalk walk)
             return $"{CodeWalk.NameOf(method)} calls {inLambda} in an async lambda that returns no task, {Cure}";
         foreach (var each in compiled.Instructions)
         {
-            var isLeftBehind = GivesTask(each) ? !IsAwaited(each) : Starters.Contains(each.Callee?.DeclaringType);
+            var isLeftBehind = GivesTask(each) ? !IsAwaited(each) || DropsInnerTask(each) : Starters.Contains(each.Callee?.DeclaringType);
             if (isLeftBehind && FindWrite(walk.TargetsOf(each).Concat(LambdasOf(each))) is { } write)
                 return $"{CodeWalk.NameOf(method)} does not await the work that calls {write}, {Cure}";
         }

@@ -36,7 +36,9 @@ internal static class UnionPatterns
 
     private static Type? UnionOfFilter(MethodBase? called)
     {
-        var isFilter = called?.DeclaringType == typeof(Enumerable) && called.Name is nameof(Enumerable.OfType);
-        return isFilter && called!.GetGenericArguments() is [var type] && UnionType.Is(type) ? type : null;
+        if (called?.DeclaringType != typeof(Enumerable) || called.Name is not nameof(Enumerable.OfType))
+            return null;
+        var kept = called.GetGenericArguments()[0];
+        return UnionType.Is(kept) ? kept : null;
     }
 }

@@ -41,11 +41,13 @@ internal sealed class FieldWatch
     public string? FindChanged() => FindChangedValue() ?? _unwatchable;
 
     /// <summary>The name of a field that has certainly changed, or null.</summary>
-    public string? FindChangedValue()
+    /// <param name="allowsFilling">True passes over a field that was null, as a cache is before its first use.</param>
+    public string? FindChangedValue(bool allowsFilling = false)
     {
         foreach (var (name, read, initial) in _watched)
         {
-            if (!RuntimeHelpers.Equals(read(), initial))
+            var mayBeFilled = allowsFilling && initial is null;
+            if (!mayBeFilled && !RuntimeHelpers.Equals(read(), initial))
                 return name;
         }
 

@@ -15,6 +15,7 @@ internal sealed class ChangeTracker(IValueCodec codec)
     private readonly Dictionary<byte[], List<Entry>> _rows = new(BytesComparer.Instance);
     private long _bytes;
     private long _sweepAt = 2 * MaxBytes;
+    private string? _overwrite;
 
     /// <param name="row">The whole key in the state.</param>
     public void OnRead<T>(string collection, byte[] row, T value, byte[] bytes)
@@ -35,8 +36,12 @@ internal sealed class ChangeTracker(IValueCodec codec)
     {
         // A new object may have taken the changed parts of those that were read. One of those has only its own changes.
         var others = _rows.GetValueOrDefault(row);
+        if (others?.Find(entry => entry.Holds(value)) is { IsOutdated: true } outdated)
+            _overwrite = First(_overwrite, outdated.RefusalOfOverwrite);
         if (others?.RemoveAll(entry => entry.Holds(value)) is 0)
             others.Clear();
+        foreach (var entry in others ?? [])
+            entry.IsOutdated |= !entry.WasReadAs(bytes);
         OnRead(collection, row, value, bytes);
     }
 
@@ -51,20 +56,22 @@ internal sealed class ChangeTracker(IValueCodec codec)
     /// <exception cref="CommandRejectedException">A change would be lost.</exception>
     public void RequireAllStored()
     {
-        string? refusal = null;
+        var refusal = _overwrite;
         foreach (var entries in _rows.Values)
         {
             foreach (var entry in entries)
             {
-                // The threads of a command may have read in any order.
-                if (entry.HasChanged(codec) && (refusal is null || string.CompareOrdinal(entry.Refusal, refusal) < 0))
-                    refusal = entry.Refusal;
+                if (entry.HasChanged(codec))
+                    refusal = First(refusal, entry.Refusal);
             }
         }
 
         if (refusal is not null)
             throw new CommandRejectedException(refusal);
     }
+
+    // The threads of a command may have read in any order.
+    private static string First(string? one, string other) => one is not null && string.CompareOrdinal(one, other) < 0 ? one : other;
 
     private void Sweep()
     {
@@ -85,6 +92,14 @@ internal sealed class ChangeTracker(IValueCodec codec)
         /// <summary>Sessions store it, so a change of the text needs a level.</summary>
         public abstract string Refusal { get; }
 
+        /// <inheritdoc cref="Refusal"/>
+        public abstract string RefusalOfOverwrite { get; }
+
+        /// <summary>True when another reading of its key was changed and stored. A dictionary would have given both one object.</summary>
+        public bool IsOutdated { get; set; }
+
+        public abstract bool WasReadAs(byte[] bytes);
+
         public abstract bool Holds(object? other);
 
         public abstract bool HasChanged(IValueCodec codec);
@@ -95,6 +110,12 @@ internal sealed class ChangeTracker(IValueCodec codec)
         public override string Refusal =>
             $"a {value!.GetType().Name} of collection '{collection}' was changed and not stored: "
             + "assign it to its key or index after the last change, or change a copy";
+
+        public override string RefusalOfOverwrite =>
+            $"a {value!.GetType().Name} of collection '{collection}' was read twice, and one copy would overwrite the other: "
+            + "read the key once, or read it again after each store";
+
+        public override bool WasReadAs(byte[] bytes) => bytes.AsSpan().SequenceEqual(stored);
 
         public override bool Holds(object? other) => ReferenceEquals(value, other);
 

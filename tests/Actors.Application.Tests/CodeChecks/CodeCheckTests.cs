@@ -22,6 +22,7 @@ public sealed class CodeCheckTests
         [Name("sum")]
         public record Sum(long Cents = 0) { public List<long> All { get; set; } = []; public bool IsOld => DateTime.UtcNow.Year > Cents; }
         public record Trial(long Cents = 0) { public Guid Key { get; init; } = Guid.NewGuid(); }
+        public class Line { public Guid Id { get; set; } = Guid.NewGuid(); public long Cents { get; set; } }
         public struct Point { public long X; }
         public interface IAudit { void Note(long cents); long Count(); long Now(); }
         public class Audit : IAudit
@@ -45,6 +46,7 @@ public sealed class CodeCheckTests
             public static Sum Lazy => field ??= new(1);
             public static Added First;
             public static readonly long Started = DateTime.UtcNow.Ticks;
+            public static readonly List<Sum> Plans = [new()];
             public static readonly Sum Empty = new();
             public static readonly long[] Rates = [1, 2, 3];
             public static readonly Dictionary<long, List<long>> Seen = new() { [0] = [] };
@@ -88,6 +90,16 @@ public sealed class CodeCheckTests
         ("Interlocked.Increment(ref Shared.Origin.X); return s;", "changes the static Shared.Origin"),
         ("audit.Note(e.Cents); return s;", "Audit.Note changes the service audit"),
         ("s.All.ForEach(each => queue.Enqueue(each + e.Cents)); return s;", "changes the service queue"),
+        ("Shared.Plans.First(x => x.Cents == 0).All.Add(1); return s;", "changes the static Shared.Plans"),
+        ("foreach (var plan in Shared.Plans) plan.All.Add(1); return s;", "changes the static Shared.Plans"),
+        ("return new(s.All.Shuffle().First());", "calls Enumerable.Shuffle"),
+        ("return new(e.ToString().GetHashCode());", "GetHashCode"),
+        ("return new(HashCode.Combine(e.Cents));", "calls HashCode.Combine"),
+        ("return new(new Line { Cents = 1 }.Cents);", "the constructor of Line calls Guid.NewGuid"),
+        ("var line = new Line(); if (e.Cents > 0) line.Id = default; return new(line.Id.Version);", "calls Guid.NewGuid"),
+        ("return new(new Line { Cents = e.Cents, Id = Guid.Empty }.Cents);", null),
+        ("""return e.Cents > 0 ? s : throw new InvalidOperationException($"bad at {DateTime.UtcNow}");""", null),
+        ("var all = Shared.Plans.Where(x => x.Cents > 0).ToList(); all.Add(s); return new(e.Cents.GetHashCode());", null),
         ("return new((long)(decimal)e.Price);", "casts a double or float to decimal, which .NET 11 has changed: RoundedDecimal.Of"),
         ("return new((long)Convert.ToDecimal((float)e.Price));", "RoundedDecimal.Of"),
         ("return new((long)new decimal(e.Price));", "RoundedDecimal.Of"),
@@ -121,6 +133,9 @@ public sealed class CodeCheckTests
         ("ThreadPool.QueueUserWorkItem(_ => Record(new(1)));", "does not await"),
         ("add.Amounts.ToList().ForEach(async x => await Later(x));", "calls Record in an async lambda that returns no task"),
         ("Parallel.ForEach(add.Amounts, async x => { await Task.Yield(); Record(new(add.Amounts[0])); });", "in an async lambda"),
+        ("await Task.WhenAny(Later(1), Task.Delay(1));", "does not await"),
+        ("await Task.Factory.StartNew(async () => await Later(1));", "does not await"),
+        ("await Task.Factory.StartNew(() => Later(1)).Unwrap(); await await Task.Factory.StartNew(() => Later(2));", null),
         ("await Later(1).ConfigureAwait(false); await (add.Amounts is [] ? Later(1) : Later(2)); await Soon();", null),
         ("var all = add.Amounts.Select(async x => await Later(x)).ToList(); if (all.Count > 0) await Task.WhenAll(all);", null),
         ("foreach (var task in add.Amounts.Select(Later).ToArray()) await task;", null),
@@ -153,6 +168,13 @@ public sealed class CodeCheckTests
     {
         Assert.Contains("the constructor of Trial calls Guid.NewGuid", RefusalOf(ClassOf(Build.Release, "OnTrial")));
         Assert.Null(RefusalOf(ClassOf(Build.Release, "WithoutTrial")));
+    }
+
+    [Fact]
+    public void A_field_by_which_a_handler_passes_a_value_to_Apply_is_refused_and_a_cache_of_both_is_not()
+    {
+        Assert.Contains("Apply reads the field _rate, which a handler changes", RefusalOf(ClassOf(Build.Release, "Passing")));
+        Assert.Null(RefusalOf(ClassOf(Build.Release, "Caching")));
     }
 
     [Fact]
@@ -223,6 +245,19 @@ public sealed class CodeCheckTests
             """);
         const string Trials = """
             public class OnTrial : Entity<Trial> { protected override Trial Apply(Trial s, object e) => s with { Cents = 1 }; }
+            public class Passing : Entity<Sum>.WithEvents<Added>, IHandles<Add>
+            {
+                long _rate;
+                public void Handle(Add add) { _rate = add.Amounts[0]; Record(new(1)); }
+                protected override Sum Apply(Sum s, Added e) => new(_rate);
+            }
+            public class Caching : Entity<Sum>.WithEvents<Added>, IHandles<Add>
+            {
+                long _calls;
+                long[] Rates => field ??= [1];
+                public void Handle(Add add) { _calls++; Record(new(Rates[0])); }
+                protected override Sum Apply(Sum s, Added e) => new(Rates[0]);
+            }
             public class WithoutTrial : OnTrial { protected override Trial Initial => JsonSerializer.Deserialize<Trial>("{}"); }
             """;
         var level = build is Build.Debug ? OptimizationLevel.Debug : OptimizationLevel.Release;

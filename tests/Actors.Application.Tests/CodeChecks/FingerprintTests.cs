@@ -17,7 +17,9 @@ public sealed class FingerprintTests
         public class Sum { public long Cents { get; set; } = 11; public long Fees { get; set; } public HashSet<Key> Keys = []; }
         public class Key { public override bool Equals(object other) => other is Key; public override int GetHashCode() => 12; }
         public interface IFee { long Of(long cents); }
-        public class Flat : IFee { public long Of(long cents) => 13; }
+        public class Flat : IFee
+        { readonly long _rate = 19; public long Of(long cents) => 13 + _rate + (long)Enum.Parse<Tier>("A"); }
+        public enum Tier { A = 20 }
         public static class Rules
         {
             /* rules */
@@ -63,6 +65,8 @@ public sealed class FingerprintTests
     [InlineData("16", "99")]
     [InlineData("17", "99")]
     [InlineData("18", "99")]
+    [InlineData("19", "99")]
+    [InlineData("20", "99")]
     [InlineData("\"text\"", "\"txet\"")]
     [InlineData("sum.Fees =", "sum.Cents =")]
     [InlineData("Math.Abs", "long.Abs")]

@@ -32,6 +32,26 @@ public sealed class ChangedValueTests
         ["unwritable"] = bank => bank.Accounts["ann"].Rate = double.NaN,
     };
 
+    private static readonly Dictionary<string, Action<Bank>> Overwriting = new()
+    {
+        ["transfer to oneself"] = bank =>
+        {
+            var from = bank.Accounts["ann"];
+            var to = bank.Accounts["ann"];
+            from.Cents -= 80;
+            to.Cents += 80;
+            bank.Accounts["ann"] = from;
+            bank.Accounts["ann"] = to;
+        },
+        ["a helper stores between"] = bank =>
+        {
+            var account = bank.Accounts["ann"];
+            bank.Accounts["ann"] = Emptied(bank.Accounts["ann"]);
+            account.Notes.Add("paid");
+            bank.Accounts["ann"] = account;
+        },
+    };
+
     private static readonly Dictionary<string, Action<Bank>> Careful = new()
     {
         ["stored"] = bank => bank.Accounts["ann"] = Emptied(bank.Accounts["ann"]),
@@ -58,6 +78,18 @@ public sealed class ChangedValueTests
         },
         ["of an earlier release"] = bank => _ = bank.Stamped["ann"],
     };
+
+    [Theory]
+    [InlineData("transfer to oneself")]
+    [InlineData("a helper stores between")]
+    public void Of_two_readings_of_a_key_none_overwrites_the_change_of_the_other(string command)
+    {
+        using var shop = new Customers(() => new Bank(runsOnce: true, codec: null));
+        shop.Submit(command, "open");
+
+        Assert.Contains("was read twice", Assert.Throws<OperationFailedException>(() => shop.Submit(command, command)).Message);
+        Assert.Equal("100", shop.Query(command, "balance"));
+    }
 
     [Theory]
     [InlineData(true, true)]
@@ -224,7 +256,7 @@ public sealed class ChangedValueTests
                     History.Add(new Account());
                     break;
                 default:
-                    (Careless.GetValueOrDefault(command) ?? Careful[command])(this);
+                    (Careless.GetValueOrDefault(command) ?? Overwriting.GetValueOrDefault(command) ?? Careful[command])(this);
                     break;
             }
 

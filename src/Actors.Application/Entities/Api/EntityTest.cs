@@ -31,7 +31,7 @@ public sealed class EntityTest<TState> where TState : notnull
         _class = EntityClass.Of(entity.GetType());
         _class.RequireValid();
         _entity = entity;
-        _mutations = new MutationCheck(_class.State, StateJson.Default, new ComparisonBudget());
+        _mutations = new MutationCheck(_class.State, _class.Fields, StateJson.Default, new ComparisonBudget());
         entity.Attach(id);
         _unused = new DeepCopy(_class.Fields).OfEntity(entity);
         entity.Reset();

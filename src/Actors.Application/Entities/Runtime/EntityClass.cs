@@ -163,7 +163,9 @@ internal sealed class EntityClass
             yield return $"[PersistenceId] needs {PersistenceIdAttribute.Placeholder} once";
         if (UnionPatterns.WhyNeverMatched(walk) is { } pattern)
             yield return pattern;
-        foreach (var flaw in DeterminismCheck.FlawsOf(walk, ReplayedMethods(walk), Cure).Concat(new UnawaitedWork(walk).Flaws()))
+        List<MethodBase> replayed = [.. ReplayedMethods(walk)];
+        var ofReplays = DeterminismCheck.FlawsOf(walk, replayed, Cure).Concat(HandlerFields.FlawsOf(walk, replayed));
+        foreach (var flaw in ofReplays.Concat(new UnawaitedWork(walk).Flaws()))
             yield return flaw;
         foreach (var twice in Messages.CountBy(message => message).Where(message => message.Value > 1))
             yield return $"{twice.Key.Name} has two handlers: keep one";

@@ -10,7 +10,7 @@ namespace Actors.EntityRuntime;
 internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFactory factory, DurableEntity entity)
 {
     private readonly HostedState _state = host.StateOf(hosted);
-    private readonly MutationCheck _mutations = new(hosted.Class.State, host.Json, host.StateOf(hosted).Comparisons);
+    private readonly MutationCheck _mutations = new(hosted.Class.State, hosted.Class.Fields, host.Json, host.StateOf(hosted).Comparisons);
     private readonly ReplayCheck? _replays = host.ChecksStates ? new(host.Json, host.StateOf(hosted).Shared) : null;
     private object _committedState = null!;
     private bool _isFresh = true;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Actors.Sharding;
 using Actors.Typed.RoundTrips;
 
 namespace Actors.EntityRuntime;
@@ -26,7 +27,8 @@ internal sealed class ComparisonBudget
 }
 
 /// <summary>Finds a handler that changes a mutable state itself, by the state's JSON. A restart would lose that change.</summary>
-internal sealed class MutationCheck(StateType type, StateJson json, ComparisonBudget budget)
+/// <remarks>Where JSON does not show all of a state, it also watches the fields.</remarks>
+internal sealed class MutationCheck(StateType type, DataFields fields, StateJson json, ComparisonBudget budget)
 {
     private const int MaxBytesOfSmallState = 8 << 10;
 
@@ -36,9 +38,13 @@ internal sealed class MutationCheck(StateType type, StateJson json, ComparisonBu
     /// <summary>Each event costs two comparisons, so a request with a large state is followed only through its first ones.</summary>
     private const int MaxEventsOfLargeState = 2;
 
+    /// <summary>The watch of fields goes as deep as the state does, on the stack.</summary>
+    private const int MaxWatchedValues = 1_000;
+
     /// <summary>The state as the last <c>Apply</c> has left it. Null when it is unknown or immutable, or JSON cannot write it.</summary>
     private byte[]? _noted;
 
+    private FieldWatch? _watch;
     private int _bytes;
     private int _events;
     private bool _isComparing;
@@ -53,6 +59,7 @@ internal sealed class MutationCheck(StateType type, StateJson json, ComparisonBu
     public void Forget()
     {
         _noted = null;
+        _watch = null;
         HasGaps = false;
         _isUnwritable = false;
     }
@@ -65,6 +72,7 @@ internal sealed class MutationCheck(StateType type, StateJson json, ComparisonBu
         var servesUndo = budget.HasRefused && _bytes <= MaxBytesOfCheapUndo;
         if (_noted is null && (_isComparing || servesUndo))
             Note(state);
+        Watch(state);
     }
 
     public void OnApplied(object state)
@@ -74,18 +82,21 @@ internal sealed class MutationCheck(StateType type, StateJson json, ComparisonBu
         HasGaps |= !_isComparing && !type.IsImmutable(state);
         if (_isComparing)
             Note(state);
+        Watch(state);
     }
 
     /// <summary>False also when that is unknown.</summary>
-    public bool IsUnchanged(object state) => _noted is not null && FindChange(state) is null;
+    public bool IsUnchanged(object state) => _noted is not null && FindChange(state) is null && FindChangedField() is null;
 
     public void RequireUnchanged(object state)
     {
-        if (!_isComparing || _noted is null || FindChange(state) is not { } member)
+        var shown = _isComparing && _noted is not null ? FindChange(state) : null;
+        if ((shown?.ToString() ?? FindChangedField()) is not { } member)
             return;
         budget.IsLifted |= HasGaps;
         var culprit = HasGaps ? "this or an earlier handler" : "the handler";
-        throw new InvalidOperationException($"{culprit} has changed State itself, at {member}: call Record, and change it in Apply");
+        var cure = shown is null ? "change it in Apply, or mark a cache with [Derived]" : "change it in Apply";
+        throw new InvalidOperationException($"{culprit} has changed State itself, at {member}: call Record, and {cure}");
     }
 
     private void Note(object state)
@@ -99,6 +110,15 @@ internal sealed class MutationCheck(StateType type, StateJson json, ComparisonBu
         if (!IsAlwaysCompared)
             budget.Spend(start);
     }
+
+    private void Watch(object state)
+    {
+        var isWatched = _isComparing && !type.IsImmutable(state) && (_isUnwritable || json.HidesData(state.GetType()));
+        var unmarked = isWatched ? json.ExactShapesOf(state.GetType()).Fields : null;
+        _watch = unmarked is null ? null : new FieldWatch(state, each => fields.Of(each).Intersect(unmarked.Of(each)), MaxWatchedValues);
+    }
+
+    private string? FindChangedField() => _watch?.FindChangedValue(allowsFilling: true);
 
     private Place? FindChange(object state)
     {

@@ -14,6 +14,7 @@ internal sealed class StateJson(Func<Type, NamedTypeOptions?> declarationOf)
     private static readonly NamedTypeOptions Defaults = new();
 
     private readonly ConcurrentDictionary<NamedTypeOptions, Rules> _rules = [];
+    private readonly ConcurrentDictionary<Type, bool> _hidesData = [];
 
     /// <summary>For a test without a host.</summary>
     public static StateJson Default { get; } = new(_ => Defaults);
@@ -22,6 +23,9 @@ internal sealed class StateJson(Func<Type, NamedTypeOptions?> declarationOf)
 
     /// <summary>They leave out only the members with <see cref="DerivedAttribute"/>.</summary>
     public ValueShapes ExactShapesOf(Type type) => RulesOf(type).Exact;
+
+    /// <summary>True for a type with a field that JSON leaves out, at any depth, and that is not marked as a cache.</summary>
+    public bool HidesData(Type type) => _hidesData.GetOrAdd(type, static (type, self) => self.HasUnwrittenField(type), this);
 
     /// <summary>Null when JSON cannot write the state.</summary>
     public byte[]? TryEncode(object state)
@@ -101,6 +105,9 @@ internal sealed class StateJson(Func<Type, NamedTypeOptions?> declarationOf)
             _ => loss.ToFinding(jsonDiffers: true).Text,
         };
     }
+
+    private bool HasUnwrittenField(Type type) =>
+        IsStoredAsJson(type) && ExactShapesOf(type).Within(type).Take(StateShape.MaxTypes).Any(each => each.Shape.Unwritten.Length > 0);
 
     private Rules RulesOf(Type type) => _rules.GetOrAdd(declarationOf(type) ?? Defaults, static options => new Rules(options));
 

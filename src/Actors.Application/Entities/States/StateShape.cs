@@ -8,7 +8,7 @@ namespace Actors.EntityRuntime;
 /// <summary>Tells whether a snapshot has today's members. JSON would read any other one too, and silently leave members empty.</summary>
 internal sealed class StateShape
 {
-    private const int MaxTypes = 200;
+    public const int MaxTypes = 200;
 
     /// <param name="declared">The type of the state, and all named types that derive from it.</param>
     /// <param name="upgrades">They change what <c>Apply</c> gets. No class tells which events it has, so all upgrades count.</param>

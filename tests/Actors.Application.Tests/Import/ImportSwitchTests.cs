@@ -258,9 +258,9 @@ public sealed class ImportSwitchTests : SqlNode
         }
     }
 
-    private static SwitchGuard GuardOf(ActorSystem system)
+    private SwitchGuard GuardOf(ActorSystem system)
     {
-        var parts = HostParts.Of(system);
-        return new SwitchGuard(parts.System, parts.Host, parts.Reports, parts.Journals);
+        var parts = HostParts.Of(Sys);
+        return new SwitchGuard((ExtendedActorSystem)system, parts.Host, parts.Reports, parts.Journals);
     }
 }

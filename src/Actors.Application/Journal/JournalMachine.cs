@@ -39,6 +39,7 @@ internal sealed class JournalMachine
     public const int SeventhLevel = 7;
     public const int EighthLevel = 8;
     public const int NinthLevel = 9;
+    public const int TenthLevel = 10;
 
     /// <summary>Only a restore or an accepted loss makes revisions this high: they continue at the microseconds since 1970.</summary>
     public const long RestoredFrom = 1_000_000_000_000_000;
@@ -62,7 +63,7 @@ internal sealed class JournalMachine
 
     private readonly HeartbeatTable _heartbeats = new();
 
-    public byte HighestLevel => NinthLevel;
+    public byte HighestLevel => TenthLevel;
 
     public byte BaseLevel => NinthLevel;
 

@@ -94,7 +94,7 @@ public static class ActorsHosting
     {
         configure?.Invoke(declared);
         services.Add(declared.Services);
-        AkkaCompletion.AddTo(services.AddSingleton(declared).AddSingleton(typeof(Entities<>)));
+        AkkaCompletion.AddTo(services.AddSingleton(declared).AddSingleton(typeof(Entities<>)).AddSingleton(typeof(EntityIndex<>)));
         services.AddHostedService(provider => new EntityRequests(services, provider));
         if (DesignTimeTools.Current is { } tool)
             services.TryAddSingleton(DesignTimeTools.NodeFor(tool));

@@ -36,6 +36,7 @@ internal static class HttpApi
         // The routes are mapped before the node starts. So a request asks for these parts, or a constructor for a lazy one.
         services.AddPart(parts => parts.Plan).AddPart(parts => parts.Host).AddPart(parts => new Lazy<HostedDiskNode>(() => parts.Disk))
             .AddPart(parts => parts.JournalViews).AddPart(parts => parts.Imports).AddPart(parts => parts.EntityViews)
+            .AddPart(parts => parts.IndexAdmin)
             .AddPart(parts => parts.ProjectionAdmins).AddPart(parts => parts.Survey);
         return services
             .AddSingleton<RouteTable>()

@@ -1,6 +1,7 @@
 using System.Text;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Import;
+using Actors.Persistence.IndexStore;
 using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -25,6 +26,8 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     public bool SyncsSlowly => Batches.SyncsSlowly;
 
     public EntityJournal Entities => field ?? LazyInitializer.EnsureInitialized(ref field, () => new EntityJournal(this));
+
+    public IndexJournal Indexes => field ?? LazyInitializer.EnsureInitialized(ref field, () => new IndexJournal(this));
 
     public WaiterSigns Waiters => field ?? LazyInitializer.EnsureInitialized(ref field, () => new WaiterSigns(this));
 
@@ -262,7 +265,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
         return read.Index >= committed.Index ? new ByteReader(read.Payload).Int64() : null;
     }
 
-    private static EventPage ReadPage(string id, ref ByteReader page)
+    public static EventPage ReadPage(string id, ref ByteReader page)
     {
         var (next, events) = (page.Int64(), new List<StoredEvent>());
         while (page.Remaining > 0)

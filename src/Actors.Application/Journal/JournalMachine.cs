@@ -2,6 +2,7 @@ using System.Buffers;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
+using Actors.Persistence.IndexStore;
 using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
@@ -25,6 +26,7 @@ namespace Actors.Persistence;
 /// At the eighth level, it stores an <see cref="EntityCommit"/>, and has a backlog.
 /// At the ninth level, a receipt can have a second id: see <see cref="EntityCommit.Alias"/>.
 /// It also parks a parcel that kills processes, and erases entities: see <see cref="ParcelMarks"/> and <see cref="Erasures"/>.
+/// At the tenth level, a commit has the rows of indexes: see <see cref="IndexedCommits"/>.
 /// </para>
 /// </remarks>
 [StateMachineName(MachineNames.Journal)]
@@ -51,7 +53,7 @@ internal sealed class JournalMachine
     public static readonly byte[] News = [];
 
     /// <summary>The bytes of events in one page. A larger event is a page of its own.</summary>
-    private const int PageBytes = 60 << 10;
+    public const int PageBytes = 60 << 10;
 
     /// <summary>The number of keys that one command removes, or one query looks up, at most. So none of them takes long.</summary>
     public const int MaxSteps = 2_000;
@@ -108,6 +110,7 @@ internal sealed class JournalMachine
         if (request is JournalRequest.DeleteEvents or JournalRequest.SaveSnapshot or JournalRequest.DeleteSnapshots or JournalRequest.Mark)
             ImportCommand.CountersUnlessImporting(context.State);
 
+        var changedId = ChangesHistory(request) ? FirstBlockOf(reader) : default;
         switch (request)
         {
             case JournalRequest.Write: EventWrites.Apply(ref reader, context, answer, hasMany: false); break;
@@ -147,6 +150,9 @@ internal sealed class JournalMachine
             case JournalRequest.NoteWaiter when context.State.Level >= NinthLevel:
                 context.Publish(News, Topics.Encode([Topics.Waiters]));
                 break;
+            case JournalRequest.ChangeIndex when context.State.Level >= TenthLevel: new IndexCommands(context).Apply(ref reader, answer); break;
+            case JournalRequest.ChangeClaims when context.State.Level >= TenthLevel: new Claims(context).Apply(ref reader, answer); break;
+            case JournalRequest.ChangeIndex or JournalRequest.ChangeClaims or JournalRequest.ReadIndex:
             case JournalRequest.CommitEntities or JournalRequest.ReadEntity or JournalRequest.MarkParcel or JournalRequest.NoteWaiter:
             case JournalRequest.DiscardImport or JournalRequest.ReadSummariesWithSums:
             case JournalRequest.Import or JournalRequest.ReadImport or JournalRequest.ReadSummaries:
@@ -158,6 +164,8 @@ internal sealed class JournalMachine
             default: throw new CommandRejectedException($"{request} is not a command of this version");
         }
 
+        if (!changedId.IsEmpty)
+            IndexedCommits.OnHistoryChanged(context, changedId.Span);
         reply.Write(answer.Written);
     }
 
@@ -193,6 +201,7 @@ internal sealed class JournalMachine
             case JournalRequest.ReadSummaries: IdSummary.Answer(ref reader, state, answer, withEventSums: false); break;
             case JournalRequest.ReadSummariesWithSums: IdSummary.Answer(ref reader, state, answer, withEventSums: true); break;
             case JournalRequest.ReadEntity: EntityQueries.Answer(ref reader, state, answer); break;
+            case JournalRequest.ReadIndex: IndexQueries.Answer(ref reader, state, answer); break;
             case JournalRequest.ReadOwners: StreamQueries.AnswerOwners(ref reader, state, answer); break;
             case JournalRequest.ReadDeletions: StreamQueries.AnswerDeletions(ref reader, state, answer); break;
             case JournalRequest.ListIds: Listings.Ids(ref reader, state, answer); break;
@@ -208,6 +217,7 @@ internal sealed class JournalMachine
     {
         JournalRequest.ReadHighest or JournalRequest.ReadEvents or JournalRequest.ReadOwners => QueryReads.Lookup,
         JournalRequest.ReadSnapshot or JournalRequest.ReadPart or JournalRequest.ReadEntity => QueryReads.Lookup,
+        JournalRequest.ReadIndex => IndexQueries.ReadsOf(query[1..]),
         JournalRequest.ReadAll or JournalRequest.ReadSlice or JournalRequest.ReadIds => QueryReads.Scan,
         JournalRequest.ListIds or JournalRequest.ListSnapshots or JournalRequest.ReadDeletions => QueryReads.Scan,
         JournalRequest.ReadSummaries or JournalRequest.ReadSummariesWithSums => QueryReads.Scan,
@@ -228,12 +238,21 @@ internal sealed class JournalMachine
             context.ContinueFrom(Math.Max(microseconds, context.Index + LeastJump));
         if (context.State.Level >= FourthLevel)
             Roster.OnAcceptedLoss(context);
+        IndexCatalog.DistrustClaims(context.State);
     }
+
+    public void OnRestoredAlone(ApplyContext context) => IndexCatalog.DistrustClaims(context.State);
 
     public void OnRestored(ApplyContext context) => new Subscriptions(context, isRestored: true).Save();
 
     /// <summary>True when a page has no room for an item with <paramref name="next"/> bytes.</summary>
     public static bool IsFull(ByteWriter page, int next) => page.Length > 0 && page.Length + next > PageBytes;
+
+    /// <summary>These commands begin with an id, and may change what it replays to. <see cref="EventWrites"/> tells of its own ids.</summary>
+    private static bool ChangesHistory(JournalRequest request) => request is JournalRequest.DeleteEvents or JournalRequest.SaveSnapshot
+        or JournalRequest.DeleteSnapshots or JournalRequest.Skip or JournalRequest.Mark;
+
+    private static ReadOnlyMemory<byte> FirstBlockOf(ByteReader copy) => copy.Block();
 
     private static void Skip(ApplyContext context, ReadOnlySpan<byte> id, long to)
     {
@@ -339,8 +358,13 @@ internal sealed class JournalMachine
     private static void ReadPage(ref ByteReader reader, IStateReader state, ReadOnlyMemory<byte> id, IdRecord record, ByteWriter answer)
     {
         var (from, to, withSkipped) = (reader.Int64(), reader.Int64(), reader.Remaining > 0 && reader.Bool());
-        var number = Math.Max(from, record.Deleted + 1);
-        to = Math.Min(to, record.Highest);
+        ReadEventPage(state, id, Math.Max(from, record.Deleted + 1), Math.Min(to, record.Highest), withSkipped, answer);
+    }
+
+    /// <summary>As <see cref="ReadPage"/>, for numbers that are stored and not deleted.</summary>
+    public static void ReadEventPage(IStateReader state, ReadOnlyMemory<byte> id, long from, long to, bool withSkipped, ByteWriter answer)
+    {
+        var number = from;
         using var rows = new EventCursor(state, id, to);
         var page = new ByteWriter();
         for (var step = 0; step < MaxSteps && number <= to; step++, number++)

@@ -53,6 +53,12 @@ internal enum JournalRequest : byte
     /// <summary>It only publishes <see cref="Topics.Waiters"/>. From the ninth level on.</summary>
     NoteWaiter = 19,
 
+    /// <summary>An <see cref="IndexStore.IndexCommand"/>. This and the next command need the tenth level.</summary>
+    ChangeIndex = 30,
+
+    /// <summary>Some <see cref="IndexStore.ClaimStep"/>s, each with its own answer.</summary>
+    ChangeClaims = 31,
+
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,
@@ -72,4 +78,5 @@ internal enum JournalRequest : byte
     ReadEntity = 80,
     ReadOwners = 81,
     ReadDeletions = 82,
+    ReadIndex = 90,
 }

@@ -6,6 +6,7 @@ using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.Hosting.NamedTypes;
 using Actors.Hosting.Projections;
+using Actors.Indexes;
 using Actors.Inspection;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
@@ -17,8 +18,11 @@ using Actors.ThinClients;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Cluster;
+using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Actors;
 
@@ -140,6 +144,7 @@ internal static class ApplicationParts
             Inboxes = parts.Inboxes,
             Erasures = parts.ErasureRoles,
             Ids = parts.Plan.Features.OfType<IEntityFeature>().ToDictionary(feature => feature.Type, feature => feature.Ids),
+            Indexes = parts.HostedIndexes.ToLookup(index => index.Owner.Name),
             ChecksStates = parts.MessageCheck.IsOnSingleNode || !parts.Plan.Platform.HasSockets,
         });
 
@@ -163,6 +168,30 @@ internal static class ApplicationParts
             parts.Credit.HasRecoveryBacklog = () => recoveries.HasBacklog;
             return recoveries;
         });
+    }
+
+    // Indexes.
+    extension(HostParts parts)
+    {
+        public HostedIndex[] HostedIndexes => parts.Plan.Find<IndexFeature>()?.All ?? [];
+
+        public IndexNews IndexNews => parts.Once(host => new IndexNews(host.Node.Jobs));
+
+        public IndexAdmin IndexAdmin => parts.Once(_ => new IndexAdmin(
+            parts.HostedIndexes.ToDictionary(index => index, index => new IndexReader(index, parts.Entities.Journal, parts.IndexNews)),
+            parts.Declared is { Durable.Count: > 0 } ? parts.Entities : null, parts.Services));
+
+        /// <exception cref="ConfigurationException">The record is no index, or no entity of this node has it.</exception>
+        public IndexAccess<TRow> NewIndexAccess<TRow>()
+        {
+            var layout = IndexLayout.Of(typeof(TRow)).RequireValid();
+            var codec = new RowCodec<TRow>(parts.Declared?.Names ?? new NamedTypeOptions());
+            var stopping = parts.Services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? parts.End.Ended;
+            if (parts.Declared is { IsThinClient: true })
+                return new(() => new GatewayIndex(parts.Router, layout, RegionClient.TimeoutOf(parts.System)), codec, stopping);
+            var index = Array.Find(parts.HostedIndexes, each => each.Layout == layout) ?? throw new ConfigurationException(layout.WhyNotHosted);
+            return new(() => parts.IndexAdmin.ReaderOf(index), codec, stopping);
+        }
     }
 
     // Projections.

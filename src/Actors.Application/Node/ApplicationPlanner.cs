@@ -3,6 +3,7 @@ using Actors.Contracts;
 using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Hosting.Http;
+using Actors.Indexes;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
@@ -138,6 +139,8 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
             Add(() => new DurableFeature(entity));
         if (declared.Durable.Count > 0)
             Add(() => new InboxFeature());
+        if (declared.Durable.Values.Any(entity => entity.Class.Indexes.Length > 0))
+            Add(() => new IndexFeature(declared, services));
 
         Add(() => new BacklogHealth(declared.Durable.Values));
         foreach (var make in declared.Features)

@@ -28,7 +28,7 @@ internal sealed class ClientTopic : ITopicEnd
     public ClientTopic(GatewayRouter router, string name, long bufferBytes, TimeSpan timeout, Jobs jobs)
     {
         _router = router;
-        _target = new GatewayTarget(name, IsTopic: true);
+        _target = new GatewayTarget(name, TargetKind.Topic);
         _timeout = timeout;
         _buffer = new TopicBuffer(Math.Min(bufferBytes, MaxBufferBytes), ListenerScheduler.OnThreadPool(), jobs.Stopping);
         jobs.Repeat($"fetch the messages of {name}", Pause, FollowAsync);

@@ -33,7 +33,8 @@ internal static class CommandOverview
         ]),
         Section.Of("Look into an application", terminal,
         [
-            EntityCommand.Create, JournalCommand.Create, ProjectionsCommand.Create, StateCommand.Create, BacklogCommand.Create,
+            EntityCommand.Create, IndexesCommand.Create, JournalCommand.Create, ProjectionsCommand.Create, StateCommand.Create,
+            BacklogCommand.Create,
             ContractsCommand.Create,
         ]),
         Section.Of("Keys and messages", terminal,

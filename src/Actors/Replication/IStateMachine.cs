@@ -63,6 +63,11 @@ internal interface ILossAware
     {
     }
 
+    /// <summary>Follows <see cref="OnRestored"/> when other groups of the cluster have not gone back to the same moment.</summary>
+    void OnRestoredAlone(ApplyContext context)
+    {
+    }
+
     /// <summary>The line for <see cref="ReplicaCondition.RangeInDoubt"/>; usually null.</summary>
     string? RangeDoubtIn(IStateReader state) => null;
 }

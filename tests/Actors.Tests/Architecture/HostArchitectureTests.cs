@@ -19,8 +19,10 @@ public sealed partial class HostArchitectureTests
         ["Platform"] = [],
         ["NamedTypes"] = ["CodeChecks"],
         ["CodeChecks"] = ["Entities", "NamedTypes"],
-        ["Journal"] = ["NamedTypes", "Entities/Store", "Failover", "Import", "Leases", "PersistentActors", "Projections"],
-        ["Entities/Store"] = ["Journal"],
+        ["Journal"] = ["NamedTypes", "Entities/Store", "Failover", "Import", "Indexes/Store", "Leases", "PersistentActors", "Projections"],
+        ["Entities/Store"] = ["Indexes/Store", "Journal"],
+        ["Indexes/Store"] = ["Entities/Store", "Journal"],
+        ["Indexes"] = ["CodeChecks", "Entities", "Entities/Store", "Indexes/Store", "Journal", "NamedTypes", "Projections"],
         ["Leases"] = ["Journal"],
         ["PersistentActors"] = ["AkkaRepairs", "Entities", "Journal", "NamedTypes"],
         ["AkkaRepairs"] = ["Entities", "Failover", "Journal", "PersistentActors"],
@@ -29,8 +31,8 @@ public sealed partial class HostArchitectureTests
         ["Import"] = ["Journal", "Members", "PersistentActors"],
         ["Entities"] =
         [
-            "AkkaRepairs", "CodeChecks", "Entities/Store", "Failover", "Journal", "Members", "NamedTypes", "PersistentActors",
-            "Projections", "Topics",
+            "AkkaRepairs", "CodeChecks", "Entities/Store", "Failover", "Indexes", "Indexes/Store", "Journal", "Members", "NamedTypes",
+            "PersistentActors", "Projections", "Topics",
         ],
         ["Projections"] = ["Entities", "Entities/Store", "Journal", "Members", "Node", "PersistentActors"],
         ["Effects"] = ["Entities", "Entities/Store", "Journal"],
@@ -42,8 +44,8 @@ public sealed partial class HostArchitectureTests
     /// <summary>Akka creates these classes, or a public method of theirs gets only the actor system.</summary>
     private static readonly string[] Borders =
     [
-        "AkkaCompletion", "ContractFile", "DeliveryReceiver", "DeliverySender", "Entities", "FailoverPlugin", "GatedMailbox", "HeldJoins",
-        "HostLogger", "HostParts", "MemoryTransport", "NodeServices", "PlanHosting", "PluginClient", "ProjectionHosting", "RefusedPeers",
+        "AkkaCompletion", "ContractFile", "DeliveryReceiver", "DeliverySender", "Entities", "EntityIndex", "FailoverPlugin", "GatedMailbox",
+        "HeldJoins", "HostLogger", "HostParts", "MemoryTransport", "NodeServices", "PlanHosting", "PluginClient", "ProjectionHosting", "RefusedPeers",
         "ReliableLinksHosting", "RepeatingAsk", "ReplicatedJournal", "ReplicatedLease", "ReplicatedReadJournal", "ReplicatedSnapshotStore",
         "ReplicationConnection", "ReplicationHosting", "ReplicationProbes", "RequestMemory", "SharedTransport", "StreamTransport",
         "TypedGroupRequests",
@@ -117,10 +119,10 @@ public sealed partial class HostArchitectureTests
         return found.DistinctBy(each => each.Type).ToDictionary();
     }
 
-    // The store of entities is a part of the journal's state machine, so it must not use the rest of its subject.
+    // The stores are parts of the journal's state machine, so they must not use the rest of their subjects.
     private static string FolderOf(string[] path) => path switch
     {
-        ["Entities", "Store", ..] => "Entities/Store",
+        [var subject, "Store", ..] => $"{subject}/Store",
         [var folder, _, ..] => folder,
         _ => "",
     };

@@ -55,6 +55,15 @@ public sealed class EntityTest<TState> where TState : notnull
 
     private Upgrades Upgrades => _declared.Upgrades;
 
+    /// <summary>The rows of the entity in an index, in the order in which <c>Index</c> adds them. Without events, it has none.</summary>
+    /// <exception cref="InvalidOperationException">The class does not have that index.</exception>
+    public IReadOnlyList<TRow> Rows<TRow>()
+    {
+        var index = Array.Find(_class.Indexes, each => each.Layout.Type == typeof(TRow)) ?? throw new InvalidOperationException(
+            $"{_class.Type.Name} has no such index: implement IIndexes<{typeof(TState).Name}, {typeof(TRow).Name}>");
+        return _history.Count == 0 ? [] : (List<TRow>)index.RecordsOf(_entity.Value);
+    }
+
     /// <summary>Upgrades old events and messages, as a host does.</summary>
     /// <param name="declare">Calls <see cref="ActorsBuilder.Upgrade"/>. It may be the method that declares the whole application.</param>
     /// <exception cref="InvalidOperationException">The entity has events already.</exception>
@@ -100,6 +109,7 @@ public sealed class EntityTest<TState> where TState : notnull
                 Context = Context,
                 Services = Services,
                 Mutations = _mutations,
+                Index = RequireStorableRows,
             };
             outcome.Reply = await turn.RunAsync(_class.Accept(request, Upgrades)).ConfigureAwait(false);
             _shared.RequireUnchanged();
@@ -132,6 +142,12 @@ public sealed class EntityTest<TState> where TState : notnull
         return WhenAsync(new ReturnedMessage(target, message.Id, reason, ReadAs));
 
         object ReadAs(Type type) => Upgrades.ToReadable(message.Message, UnionType.CasesOf(type));
+    }
+
+    private void RequireStorableRows(object? state)
+    {
+        foreach (var index in state is null ? [] : _class.Indexes)
+            index.MakerWith(_declared.Names)(state!);
     }
 
     private object CopyOf(object change) => new DeepCopy(_class.Fields).Of(change);

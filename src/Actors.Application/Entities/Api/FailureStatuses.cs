@@ -62,7 +62,8 @@ internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<F
 
     private static int? StatusOf(Exception failure) => failure switch
     {
-        _ when failure.Has(FailureMark.InvalidEntityId) => Status400BadRequest,
+        _ when failure.Has(FailureMark.InvalidEntityId) || failure.Has(FailureMark.InvalidQuery) => Status400BadRequest,
+        OperationFailedException { TakenIndex: not null } => Status409Conflict,
         OperationFailedException { IsErased: true } => Status410Gone,
         OperationFailedException { Outcome: Outcome.Failed or Outcome.TokenReused or Outcome.TooLarge } or InvalidRequestIdException =>
             Status422UnprocessableEntity,
@@ -82,6 +83,10 @@ internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<F
         if (isNotApplied && status is Status503ServiceUnavailable)
             context.Response.Headers.RetryAfter = "1";
         var problem = new ProblemDetails { Detail = detail, Extensions = { ["write"] = isNotApplied ? "not-applied" : "unknown" } };
+        if (failure is OperationFailedException { TakenIndex: { } index })
+            problem.Extensions["index"] = index;
+        if (failure.Has(FailureMark.InvalidQuery))
+            problem.Detail = failure.Message;       // it has no value of the application
         await problems.TryWriteAsync(new() { HttpContext = context, ProblemDetails = problem }).ConfigureAwait(false);
     }
 }

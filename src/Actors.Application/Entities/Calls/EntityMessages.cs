@@ -170,6 +170,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         IsErased = Receipts.ErasedField,
         Erasure = 12,
         ContextFingerprint = 13,
+        TakenIndex = 20,
     }
 
     public AnswerKind Kind { get; set; }
@@ -207,6 +208,9 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
     /// <summary>In a receipt, the entity's last erasure at that time. A later one makes the answer count as erased.</summary>
     public long Erasure { get; set; }
 
+    /// <inheritdoc cref="OperationFailedException.TakenIndex"/>
+    public string? TakenIndex { get; set; }
+
     public bool IsDecision => Kind is AnswerKind.Replied or AnswerKind.Refused or AnswerKind.Threw;
 
     public static EntityAnswer Of(AnswerKind kind, string reason = "") => new() { Kind = kind, Reason = reason };
@@ -233,6 +237,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
                 case Field.StoredBy: answer.StoredBy = RequestId.Decode(field.Bytes()); break;
                 case Field.CanonicalFingerprint: answer.CanonicalFingerprint = field.Int64(); break;
                 case Field.ContextFingerprint: answer.ContextFingerprint = field.Int64(); break;
+                case Field.TakenIndex: answer.TakenIndex = field.Text(); break;
                 case Field.HasAsked: answer.HasAsked = field.Bool(); break;
                 case Field.IsErased: answer.IsErased = field.Bool(); break;
                 case Field.Erasure: answer.Erasure = field.Int64(); break;
@@ -255,6 +260,8 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         fields.Int64((int)Field.Fingerprint, Fingerprint);
         if (StoredBy is { } storedBy)
             fields.Bytes((int)Field.StoredBy, storedBy.Encode());
+        if (TakenIndex is not null)
+            fields.Text((int)Field.TakenIndex, TakenIndex);
         if (HasAsked)
             fields.Bool((int)Field.HasAsked, HasAsked);
         if (IsErased)
@@ -277,7 +284,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         var text = $"{entity} could not answer {request.GetType().Name}: {Reason}";
         Exception failure = Kind switch
         {
-            AnswerKind.Refused => new OperationFailedException(Outcome.Failed, Reason),
+            AnswerKind.Refused => new OperationFailedException(Outcome.Failed, Reason) { TakenIndex = TakenIndex },
             AnswerKind.NotStored => new OperationFailedException(Outcome, text) { IsErased = IsErased },
             AnswerKind.Threw or AnswerKind.Broken => new EntityFailedException(text, IsTransient) { HasChangedNothing = true },
             _ => new EntityFailedException(text, isTransient: true),

@@ -34,6 +34,12 @@ internal enum FrameKind
 
     /// <summary>The client no longer waits for a call.</summary>
     Cancel = 12,
+
+    /// <summary>The region is the signature of an index, and the payload an <c>IndexRead</c>.</summary>
+    Query = 13,
+
+    /// <summary>As a query. Its empty reply comes when the hash of the page differs from the sequence, or after some seconds.</summary>
+    Watch = 14,
 }
 
 /// <summary>One message of the direct calls, in numbered fields.</summary>
@@ -112,6 +118,9 @@ internal sealed class CallFrame
 
     /// <summary>It is not on the wire. See <see cref="Flow.ReplySizes"/>.</summary>
     public int ReplySlot { get; set; }
+
+    /// <summary>True for a call that waits on purpose, until there is news.</summary>
+    public bool IsLongPoll => Kind is FrameKind.Fetch or FrameKind.Watch;
 
     /// <summary>The size of a reply; null for a refusal.</summary>
     public int? ReplyBytes => Kind is FrameKind.Reply ? Payload.Length : null;

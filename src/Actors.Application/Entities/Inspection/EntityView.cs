@@ -75,7 +75,7 @@ internal sealed class EntityView(EntityHost host, JournalGroups groups, ActorsBu
         var node = FindNodeAsync(address);
         var start = await ReadStartAsync(address.PersistenceId).ConfigureAwait(false);
         var (waiting, remark) = await ReadWaitingAsync(address).ConfigureAwait(false);
-        if (start is { Head.Version: 0, Highest: 0, OrdinarySnapshot: < 0 } && waiting.Count == 0)
+        if (start is { Head.Type: "", Highest: 0, OrdinarySnapshot: < 0 } && waiting.Count == 0)
             return null;
 
         var from = Math.Max(1, start.Highest - LastEvents + 1);

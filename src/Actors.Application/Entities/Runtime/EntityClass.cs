@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Actors.Hosting.NamedTypes;
+using Actors.Indexes;
 using Actors.Typed;
 using Actors.Typed.RoundTrips;
 using Akka.Configuration;
@@ -54,6 +55,8 @@ internal sealed class EntityClass
     /// <summary>The types that its handlers take, with the cases in place of each union.</summary>
     public Type[] Messages { get; }
 
+    public DeclaredIndex[] Indexes => field ??= DeclaredIndex.Of(Type);
+
     private string[] KnownFlaws => field ??= [.. Flaws()];
 
     public static EntityClass Of(Type type) => All.GetOrAdd(type, static type => new EntityClass(type));
@@ -92,11 +95,13 @@ internal sealed class EntityClass
     }
 
     /// <summary>A hash of all code that turns the events into a state.</summary>
-    public long FingerprintWith(Upgrades upgrades)
+    /// <param name="more">Further code that it covers.</param>
+    public long FingerprintWith(Upgrades upgrades, IEnumerable<MethodBase>? more = null)
     {
         var walk = new CodeWalk(Type, State.Type);
         var events = EventType ?? typeof(object);
-        return CodeFingerprint.Of(walk, ReplayedMethods(walk).Concat(upgrades.CodeFor(type => UnionType.Holds(events, type))));
+        var upgrading = upgrades.CodeFor(type => UnionType.Holds(events, type));
+        return CodeFingerprint.Of(walk, [.. ReplayedMethods(walk), .. upgrading, .. more ?? []]);
     }
 
     private static Type DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : type;
@@ -165,7 +170,7 @@ internal sealed class EntityClass
             yield return pattern;
         List<MethodBase> replayed = [.. ReplayedMethods(walk)];
         var ofReplays = DeterminismCheck.FlawsOf(walk, replayed, Cure).Concat(HandlerFields.FlawsOf(walk, replayed));
-        foreach (var flaw in ofReplays.Concat(new UnawaitedWork(walk).Flaws()))
+        foreach (var flaw in ofReplays.Concat(new UnawaitedWork(walk).Flaws()).Concat(DeclaredIndex.FlawsOf(Indexes, walk, State.Type)))
             yield return flaw;
         foreach (var twice in Messages.CountBy(message => message).Where(message => message.Value > 1))
             yield return $"{twice.Key.Name} has two handlers: keep one";

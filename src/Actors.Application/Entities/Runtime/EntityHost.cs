@@ -4,6 +4,7 @@ using Actors.Backups;
 using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
+using Actors.Indexes;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Members;
@@ -40,7 +41,7 @@ internal sealed record HostedClass(string Name, EntityClass Class)
     /// <exception cref="ConfigurationException">An entity of another class has stored under this id.</exception>
     public void RequireOwnerOf(string persistenceId, EntityStart start)
     {
-        if (start.Head.Version > 0 && start.Head.Type != Name)
+        if (start.Head.Type.Length > 0 && start.Head.Type != Name)
             throw new ConfigurationException($"'{persistenceId}' belongs to the entity '{start.Head.Type}': change [PersistenceId]");
     }
 
@@ -110,6 +111,9 @@ internal sealed class EntityHost
 
     /// <summary>By the classes of all entities, ordinary actors too.</summary>
     public required IReadOnlyDictionary<Type, EntityIds> Ids { get; init; }
+
+    /// <summary>By the names of their entities.</summary>
+    public required ILookup<string, HostedIndex> Indexes { get; init; }
 
     public IgnoredSnapshots? IgnoredSnapshots { get; }
 

@@ -17,6 +17,9 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
 
     public DurableEntity Entity { get; private set; } = entity;
 
+    /// <summary>As the last recovery has found it. See <see cref="EntityRecovery.HasEvents"/>.</summary>
+    public bool HadEvents { get; private set; }
+
     public SnapshotPolicy Snapshots => field ??= new SnapshotPolicy(host, _state, _replays);
 
     /// <summary>Returns the number of the last event in the state.</summary>
@@ -35,6 +38,7 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
         _state.Shared.RequireUnchanged();
 
         Entity = recovery.Entity;
+        HadEvents = recovery.HasEvents;
         OnCommitted();
         _mutations.Forget();
         Snapshots.OnRecovered(recovery, start);

@@ -21,6 +21,12 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
     /// <summary>Null in production.</summary>
     public required ReplayCheck? Replays { get; init; }
 
+    /// <summary>The events after <see cref="EntityStart.ReplaysAfter"/>, if they were read with the start.</summary>
+    public EventPage? FirstEvents { get; init; }
+
+    /// <summary>False when the state is the initial one, because nothing is stored since the entity's last erasure.</summary>
+    public bool HasEvents { get; private set; }
+
     /// <summary>The number of the last event in the state. An ordinary actor's snapshot may be ahead of its events.</summary>
     public long LastEvent { get; private set; } = start.Highest;
 
@@ -61,10 +67,14 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
         IsConverted = !usesSnapshot && !await TryReplayAllAsync().ConfigureAwait(false);
         if (!CanReplay)
             host.NoteCannotReplay(StateType);
-        if (!IsConverted)
-            return;
-        Replays?.Begin(restore: null);
-        await ReplayAsync(await ConvertAsync().ConfigureAwait(false)).ConfigureAwait(false);
+        if (IsConverted)
+        {
+            Replays?.Begin(restore: null);
+            await ReplayAsync(await ConvertAsync().ConfigureAwait(false)).ConfigureAwait(false);
+        }
+
+        var hasStoredState = LastEvent > start.Erasure || start.OrdinarySnapshot >= 0;
+        HasEvents = Replayed > 0 || ((usesSnapshot || IsConverted) && hasStoredState && !NeedsSnapshot);
     }
 
     private async Task<bool> TryUseSnapshotAsync()
@@ -150,7 +160,8 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
     {
         LastEvent = Math.Max(start.Highest, after);
         var previous = after;
-        await foreach (var stored in journal.ReplayAsync(id, after + 1, start.Highest, long.MaxValue).ConfigureAwait(false))
+        var firstPage = after == start.ReplaysAfter ? FirstEvents : null;
+        await foreach (var stored in journal.ReplayAsync(id, after + 1, start.Highest, long.MaxValue, firstPage).ConfigureAwait(false))
         {
             InvariantViolation.Require(
                 stored.Number > previous && stored.Number <= start.Highest,

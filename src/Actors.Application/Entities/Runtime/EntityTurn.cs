@@ -43,6 +43,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
     private HandlerResources? _resources;
     private string? _request;
     private bool _isApplying;
+    private bool _isErased;
     private volatile bool _hasEnded;
 
     /// <summary>Null outside of a handler.</summary>
@@ -64,6 +65,9 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
 
     /// <summary>Null in a test without a host.</summary>
     public CallOrigin? Origin { get; init; }
+
+    /// <summary>Gets the state after a handler that has changed it; null when that has ended with an erasure.</summary>
+    public Action<object?>? Index { get; set; }
 
     /// <summary>True when <c>Apply</c> has run, so that a mutable state may have changed.</summary>
     public bool HasApplied { get; private set; }
@@ -100,6 +104,8 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
             var reply = await LimitAsync(CallHandlerAsync(message)).ConfigureAwait(false);
             End();
             _failure?.Throw();
+            if (HasApplied)
+                Index?.Invoke(_isErased ? null : _entity.Value);
             Mutations.RequireUnchanged(_entity.Value);
             return reply;
         }
@@ -134,6 +140,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
         using var scope = Enter();
         Mutations.RequireUnchanged(_entity.Value);
         output.Record(change);
+        _isErased = false;
         try
         {
             _isApplying = true;
@@ -160,6 +167,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
         HasApplied = true;
         _entity.Reset();
         output.Erase();
+        _isErased = true;
         Mutations.OnApplied(_entity.Value);
     }
 

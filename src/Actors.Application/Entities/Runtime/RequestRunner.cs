@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Actors.Indexes;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
@@ -15,6 +16,9 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
 
     /// <summary>The caller of a slower handler may have repeated. Without a receipt, it would wait for a second run.</summary>
     private static readonly TimeSpan SlowHandler = TimeSpan.FromMilliseconds(900);
+
+    /// <summary>A <c>Tell</c> that must run again keeps its id, so its asks count once.</summary>
+    private (object Message, RequestId Id)? _repeatedTell;
 
     /// <summary>That of the latest request; null if its handler has not run.</summary>
     public CallOrigin? Origin { get; private set; }
@@ -56,6 +60,10 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
             answer.IsTransient = e is ConstructorFailedException;
         }
 
+        if (answer is not null)
+            _repeatedTell = null;
+        else if (call is null && Origin is not null)
+            _repeatedTell = (message, Origin.Request);
         meter?.End(answer?.Kind ?? AnswerKind.Retry);
         return answer;
     }
@@ -141,17 +149,30 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
         }
 
         var start = Stopwatch.GetTimestamp();
-        var origin = new CallOrigin(entity.Name, call?.Id ?? RequestId.New(), (IReadOnlyList<string>?)call?.Callers ?? [])
+        var id = call?.Id ?? (_repeatedTell is var (tell, earlier) && ReferenceEquals(tell, sent) ? earlier : RequestId.New());
+        var origin = new CallOrigin(entity.Name, id, (IReadOnlyList<string>?)call?.Callers ?? [])
         {
             Context = call?.Context ?? CallerContext.Empty,
         };
         Origin = origin;
         var decision = await entity.DecideAsync(request, origin, DateTimeOffset.UtcNow, meter.Span, hasCaller: true).ConfigureAwait(false);
-        decision.Answer.HasAsked = origin.HasAsked;
         var isSlow = Stopwatch.GetElapsedTime(start) > SlowHandler;
         var needsReceipt = call is not null && (call.NeedsReceipt || origin.HasAsked || isSlow);
+        try
+        {
+            return await FinishAsync(decision, call, needsReceipt, canonical, meter).ConfigureAwait(false);
+        }
+        catch (KeyTakenException taken)
+        {
+            return await FinishAsync(StoredEntity.Refused(decision, taken), call, needsReceipt, canonical, meter).ConfigureAwait(false);
+        }
+    }
+
+    private ValueTask<EntityAnswer?> FinishAsync(Decision decision, EntityRequest? call, bool needsReceipt, long? canonical, TurnMeter meter)
+    {
+        decision.Answer.HasAsked = Origin!.HasAsked;
         if (!decision.Answer.IsDecision || (!decision.Changes.HasChanges && !needsReceipt))
-            return decision.Answer;
+            return new(decision.Answer);
         decision.Changes.Commit.Trace = meter.Next;
         decision.Answer.CanonicalFingerprint = canonical;
         if (call?.Alias is not null)
@@ -160,7 +181,7 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
             decision.Answer.StoredBy = call.Id;
         }
 
-        return await CommitAsync(decision.Changes, decision.Answer, call).ConfigureAwait(false);
+        return new(CommitAsync(decision.Changes, decision.Answer, call));
     }
 
     private async Task<EntityAnswer?> CommitAsync(PendingCommit changes, EntityAnswer answer, EntityRequest? call)
@@ -185,7 +206,11 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
         {
             return EntityAnswer.Of(e.Outcome, e.Message) with { HasAsked = answer.HasAsked };
         }
-        catch (Exception e)
+        catch (IndexIncompleteException) when (call is null)
+        {
+            return null;        // nobody would repeat a Tell
+        }
+        catch (Exception e) when (e is not KeyTakenException)
         {
             return EntityAnswer.Of(AnswerKind.Retry, e.Message);
         }

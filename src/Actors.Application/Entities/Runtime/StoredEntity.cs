@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Actors.Indexes;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Projections;
@@ -18,6 +19,7 @@ internal readonly record struct Decision(EntityAnswer Answer, PendingCommit Chan
 internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityObject entity, string id)
 {
     private JournalGroups _groups = null!;
+    private EntityIndexer? _indexer;
     private string? _writer;
     private long _highest;
     private long _lastEvent;
@@ -90,6 +92,8 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         {
             var changes = NewCommit(span, origin.Context);
             var turn = entity.NewTurn(changes, origin, time);
+            if (_indexer is not null)
+                turn.Index = IndexInto(changes);
             ReadOnlyMemory<byte> reply = default;
             Exception? failure = null;
             IsLoaded = false;       // until the turn is known to be sound, or is undone
@@ -143,6 +147,8 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
     /// <summary>False when the commit is fenced or the state is wrong. Nothing is stored then, and the entity needs a load.</summary>
     /// <param name="repeatedAt">The time of the call, if the commit has the receipt of a repetition.</param>
     /// <exception cref="OperationFailedException">Nothing was stored, or with the outcome Unknown, perhaps all.</exception>
+    /// <exception cref="KeyTakenException">Nothing was stored. Continue with <see cref="Refused"/>.</exception>
+    /// <exception cref="IndexIncompleteException">Nothing was stored, and the handler must run again later.</exception>
     public async Task<bool> TryCommitAsync(PendingCommit changes, long repeatedAt = 0)
     {
         InvariantViolation.Require(IsLoaded || changes.Events.Count == 0, $"{Name} commits events, although its state is not loaded");
@@ -164,7 +170,11 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         if (hasSnapshot && !await entity.MatchesEventsAsync(changes, Address.PersistenceId, _lastEvent).ConfigureAwait(false))
             return false;
 
-        var (result, version) = await Journal.CommitAsync(Address.PersistenceId, commit).ConfigureAwait(false);
+        if (_indexer is not null && hasState && changes.Events.Count == 0)
+            commit.Indexes = _indexer.RowsOfUnchanged(entity.Entity.Value);
+        var rows = commit.Indexes;
+        var storing = _indexer?.CommitAsync(Journal.Events, Address.PersistenceId, commit) ?? Journal.CommitAsync(Address.PersistenceId, commit);
+        var (result, version) = await storing.ConfigureAwait(false);
         if (result is CommitResult.OutboxFull)
             throw new OperationFailedException(Outcome.Overloaded, $"{EntityOutbox.Limit} of its messages wait for one entity: try later");
         if (result is not CommitResult.Stored)
@@ -175,10 +185,21 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         _highest = changes.Events.Count > 0 ? last : _highest;
         _lastEvent = last;
         entity.OnCommitted();
+        _indexer?.OnCommitted(rows, changes.Events.Count > 0);
         IsLoaded = hasState;
         Committed?.Invoke(commit);
         return true;
     }
+
+    /// <summary>What a decision becomes when the journal has refused its unique key.</summary>
+    public static Decision Refused(Decision decision, KeyTakenException taken)
+    {
+        decision.Changes.Clear();
+        var refusal = EntityAnswer.Of(AnswerKind.Refused, taken.Message) with { TakenIndex = taken.Index };
+        return new Decision(refusal, decision.Changes, taken);
+    }
+
+    private Action<object?> IndexInto(PendingCommit changes) => state => changes.Commit.Indexes = _indexer!.RowsOf(state);
 
     private async ValueTask<ReadOnlyMemory<byte>> EncodeEventsAsync(PendingCommit changes)
     {
@@ -204,7 +225,12 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
     {
         changes.Clear();
         if (IsRefusal(failure))
-            return new Decision(EntityAnswer.Of(AnswerKind.Refused, PortableReplies.MessageOf(failure)), changes, failure);
+        {
+            var refusal = EntityAnswer.Of(AnswerKind.Refused, PortableReplies.MessageOf(failure));
+            refusal.TakenIndex = (failure as OperationFailedException)?.TakenIndex;
+            return new Decision(refusal, changes, failure);
+        }
+
         if (hasCaller || !TransientFailures.Include(failure))
             host.Log.Error(failure, "{0} has failed in its handler of {1}, and stores nothing of it", Name, message.GetType().Name);
         return new Decision(EntityAnswer.Of(AnswerKind.Threw, EntityFailure.OfHandler(failure).Reason), changes, failure);
@@ -243,6 +269,9 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         _lastEvent = await entity.RecoverAsync(journal, persistenceId, start).ConfigureAwait(false);
         InvariantViolation.Require(_lastEvent >= start.Highest, $"{Name} has recovered up to event {_lastEvent} of {start.Highest}");
 
+        if (host.Indexes.Contains(hosted.Name))
+            _indexer ??= new EntityIndexer([.. host.Indexes[hosted.Name]], _groups);
+        _indexer?.OnRecovered(entity.HadEvents ? entity.Entity.Value : null);
         Head = start.Head;
         Erasure = start.Erasure;
         _highest = start.Highest;

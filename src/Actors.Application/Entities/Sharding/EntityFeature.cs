@@ -21,6 +21,9 @@ internal interface IEntityFeature
     Type Type { get; }
 
     EntityIds Ids { get; }
+
+    /// <summary>The role of the members that run the entities; null or empty for all. It is known when the region has started.</summary>
+    string? Role { get; }
 }
 
 /// <summary>Starts the shard region of one type of entity.</summary>
@@ -57,6 +60,8 @@ internal sealed class EntityFeature<TEntity> : NodeFeature, IEntityFeature where
     public Type Type => typeof(TEntity);
 
     public EntityIds Ids => _ids;
+
+    public string? Role { get; private set; }
 
     /// <summary>Akka.Hosting starts the region right after this step.</summary>
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Application, Prepare)];
@@ -104,8 +109,8 @@ internal sealed class EntityFeature<TEntity> : NodeFeature, IEntityFeature where
     private void Prepare(HostParts parts)
     {
         var defaults = ClusterSharding.Get(parts.System).Settings;
-        var role = _options.Role ?? defaults.Role;
-        var runsEntities = string.IsNullOrEmpty(role) || Cluster.Get(parts.System).SelfRoles.Contains(role);
+        Role = _options.Role ?? defaults.Role;
+        var runsEntities = string.IsNullOrEmpty(Role) || Cluster.Get(parts.System).SelfRoles.Contains(Role);
         if (runsEntities)
             RequireConstructor();
 

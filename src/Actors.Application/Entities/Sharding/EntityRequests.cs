@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors;
 
-/// <summary>Fails the start of a host when a service, an endpoint or an entity asks for entities that nobody has added.</summary>
+/// <summary>Fails the start of a host when a service, an endpoint or an entity asks for entities or an index that nobody has added.</summary>
 internal sealed class EntityRequests(IServiceCollection registered, IServiceProvider services) : StartedService
 {
     public override Task StartedAsync(CancellationToken cancellationToken)
@@ -19,9 +19,11 @@ internal sealed class EntityRequests(IServiceCollection registered, IServiceProv
         var ofEntities = entities.SelectMany(entity => entity.Key.GetConstructors()).SelectMany(constructor => constructor.GetParameters());
         foreach (var parameter in new ServiceRequests(registered, services).Parameters.Concat(ofEntities))
         {
-            var isOurs = parameter.ParameterType is { IsGenericType: true, ContainsGenericParameters: false } type
-                && type.GetGenericTypeDefinition() == typeof(Entities<>);
-            if (!isOurs || parameter.ParameterType.GenericTypeArguments is not [var entity])
+            if (parameter.ParameterType is not { ContainsGenericParameters: false, GenericTypeArguments: [var entity] } type)
+                continue;
+            if (type.GetGenericTypeDefinition() == typeof(EntityIndex<>))
+                services.GetRequiredService(type);
+            if (type.GetGenericTypeDefinition() != typeof(Entities<>))
                 continue;
             if (declared.IsThinClient && RegionClient.NameOfContract(entity) is null)
                 throw new ConfigurationException($"{ServiceRequests.TextOf(parameter)}: use an interface with the entity's [Name]");

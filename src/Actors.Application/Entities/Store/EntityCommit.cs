@@ -1,3 +1,4 @@
+using Actors.Persistence.IndexStore;
 using Actors.Replication;
 using Actors.Wire;
 
@@ -22,6 +23,16 @@ internal enum CommitResult : byte
 
     /// <summary>See <see cref="EntityOutbox.Limit"/>.</summary>
     OutboxFull = 3,
+
+    /// <summary>Another entity has a unique key. This and the next results come with the id of their index.</summary>
+    Taken = 4,
+
+    /// <summary>A unique index may lack keys, so it takes no new one.</summary>
+    Incomplete = 5,
+
+    /// <summary>After this and the next result, the same commit may be sent again.</summary>
+    Undeclared = 6,
+    Unclaimed = 7,
 }
 
 /// <summary>All that one request of an entity stores. The journal takes all of it, or nothing.</summary>
@@ -45,6 +56,7 @@ internal sealed class EntityCommit
         Trace = 14,
         Alias = 15,
         Erasure = 16,
+        Index = 20,
     }
 
     public ReadOnlyMemory<byte> PersistenceId { get; set; }
@@ -82,6 +94,9 @@ internal sealed class EntityCommit
     public List<TimerChange> Timers { get; } = [];
 
     public List<NewEffect> Effects { get; } = [];
+
+    /// <summary>All rows of the entity after this commit, for each index that its writer knows. They need level 10.</summary>
+    public List<RowSet> Indexes { get; set; } = [];
 
     public EntitySnapshot? Snapshot { get; set; }
 
@@ -137,6 +152,8 @@ internal sealed class EntityCommit
             fields.Text((int)Field.Refusal, Refusal);
         if (Snapshot is not null)
             fields.Bytes((int)Field.Snapshot, Snapshot.Encode());
+        foreach (var rows in Indexes)
+            fields.Bytes((int)Field.Index, rows.Encode().Span);
         foreach (var message in Messages)
             fields.Bytes((int)Field.Message, message.Encode());
         foreach (var timer in Timers)
@@ -178,6 +195,7 @@ internal sealed class EntityCommit
             case Field.Timer: Timers.Add(new TimerChange(part.Text(), part.Block(), part.Int64(), part.Int64())); break;
             case Field.Effect: Effects.Add(new NewEffect(part.Block(), part.Bool() ? part.Text() : null)); break;
             case Field.Snapshot: Snapshot = EntitySnapshot.Decode(bytes); break;
+            case Field.Index: Indexes.Add(RowSet.Decode(bytes)); break;
             case Field.Trace: Trace = StoredTrace.Read(ref part); break;
             default: throw new MalformedException($"the commit of an entity has the unknown field {field:D}");
         }

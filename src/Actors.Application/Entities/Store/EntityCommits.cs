@@ -1,3 +1,4 @@
+using Actors.Persistence.IndexStore;
 using Actors.Replication;
 using Actors.Typed;
 using Actors.Typed.Messaging;
@@ -12,6 +13,7 @@ internal sealed class EntityCommits(ApplyContext context)
 
     private readonly EventWrites _events = new(context);
     private readonly Receipts _receipts = new(context.State);
+    private readonly IndexedCommits _indexes = new(context);
     private readonly List<(EntitySpace Space, long Mark)> _erased = [];
 
     public void Apply(ref ByteReader reader, ByteWriter answer)
@@ -21,16 +23,21 @@ internal sealed class EntityCommits(ApplyContext context)
             var commit = EntityCommit.Decode(reader.Block());
             var space = EntitySpace.Of(context, commit.PersistenceId.Span);
             var record = IdRecord.Of(context.State, space.Id);
+            var list = _indexes.ListOf(commit, space);
             var result = Check(commit, space, record);
+            var index = 0L;
+            if (result is CommitResult.Stored && list is not null)
+                (result, index) = _indexes.Check(commit, list);
             if (result is CommitResult.Stored)
-                Store(commit, space, record);
-            else
+                Store(commit, space, record, list);
+            else if (result is not (CommitResult.Undeclared or CommitResult.Unclaimed))
                 DropParts(commit);
             answer.Byte((byte)result);
-            answer.Int64(context.Index);
+            answer.Int64(index == 0 ? context.Index : index);
         }
 
         _events.End();
+        _indexes.End();
         _receipts.Expire(context, hasErasure: _erased.Count > 0);
         var erasures = new Erasures(context);
         _erased.ForEach(each => erasures.Begin(each.Space, each.Mark));
@@ -94,13 +101,14 @@ internal sealed class EntityCommits(ApplyContext context)
         DueList.ReviewEffects(space);
     }
 
-    private void Store(EntityCommit commit, EntitySpace space, IdRecord? record)
+    private void Store(EntityCommit commit, EntitySpace space, IdRecord? record, RowList? list)
     {
         space.Trace = commit.Trace;
         commit.Head.Advance(space);
         var events = new ByteReader(commit.Events);
-        if (events.Remaining > 0)
-            _events.Append(space.Id, record, commit.FirstEvent, ref events);
+        var highest = events.Remaining > 0 ? _events.Append(space.Id, record, commit.FirstEvent, ref events) : commit.Highest;
+        if (list is not null)
+            _indexes.Store(commit, list, highest);
         if (commit.Request is { } request)
             _receipts.Add(space, request, commit.Answer.ToArray(), commit.Erasure);
         if (commit.Alias is { } alias)

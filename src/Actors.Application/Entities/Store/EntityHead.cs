@@ -5,7 +5,7 @@ namespace Actors.Persistence.EntityStore;
 /// <summary>The row that each commit of an entity checks and changes.</summary>
 /// <param name="Version">The revision of the last commit; 0 before the first.</param>
 /// <param name="RepeatedUpTo">No call with a later time has a receipt of a repetition. So its first attempt needs no look-up.</param>
-/// <param name="Type">The type of entity that owns the persistence id.</param>
+/// <param name="Type">The type of entity that owns the persistence id. Empty while only a fence has raised the version.</param>
 internal sealed record EntityHead(long Version, long RepeatedUpTo, string Type, string Id)
 {
     public static readonly EntityHead None = new(Version: 0, RepeatedUpTo: 0, Type: "", Id: "");

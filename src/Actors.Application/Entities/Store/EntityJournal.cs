@@ -23,6 +23,21 @@ internal sealed record EntityStart(EntityHead Head, long Highest, long Deleted, 
 
     /// <summary>True while rows from before that mark are left.</summary>
     public bool IsErasing { get; init; }
+
+    /// <summary>A recovery usually replays the events after this one.</summary>
+    public long ReplaysAfter => Math.Max(Deleted, Snapshot?.Number ?? 0);
+
+    public static EntityStart Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var answer = new ByteReader(bytes);
+        return new EntityStart(EntityHead.Read(ref answer), answer.Int64(), answer.Int64(), answer.Int64(), answer.Int64())
+        {
+            HasInbox = answer.Bool(),
+            Snapshot = answer.Block() is { IsEmpty: false } snapshot ? EntitySnapshot.Decode(snapshot) : null,
+            Erasure = answer.Remaining > 0 ? answer.Int64() : 0,
+            IsErasing = answer.Remaining > 0 && answer.Bool(),
+        };
+    }
 }
 
 /// <param name="Version">The entity's version at the look-up.</param>
@@ -85,17 +100,8 @@ internal sealed class EntityJournal(JournalClient journal)
         return (MarkResult)(await journal.SubmitAsync(command).ConfigureAwait(false)).Span[0];
     }
 
-    public async Task<EntityStart> ReadStartAsync(string id)
-    {
-        var answer = new ByteReader(await journal.QueryAsync(Begin(EntityQuery.Start, id)).ConfigureAwait(false));
-        return new EntityStart(EntityHead.Read(ref answer), answer.Int64(), answer.Int64(), answer.Int64(), answer.Int64())
-        {
-            HasInbox = answer.Bool(),
-            Snapshot = answer.Block() is { IsEmpty: false } snapshot ? EntitySnapshot.Decode(snapshot) : null,
-            Erasure = answer.Remaining > 0 ? answer.Int64() : 0,
-            IsErasing = answer.Remaining > 0 && answer.Bool(),
-        };
-    }
+    public async Task<EntityStart> ReadStartAsync(string id) =>
+        EntityStart.Decode(await journal.QueryAsync(Begin(EntityQuery.Start, id)).ConfigureAwait(false));
 
     public async Task<ReceiptLookup> FindReceiptAsync(string id, RequestId request)
     {
@@ -173,7 +179,7 @@ internal sealed class EntityJournal(JournalClient journal)
         return query;
     }
 
-    private static Page<T> ReadPage<T>(ref ByteReader answer, Func<byte[], byte[], T> read)
+    public static Page<T> ReadPage<T>(ref ByteReader answer, Func<byte[], byte[], T> read)
     {
         var page = new Page<T>([], HasMore: answer.Bool());
         while (answer.Remaining > 0)

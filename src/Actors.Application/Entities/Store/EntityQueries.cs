@@ -59,7 +59,7 @@ internal static class EntityQueries
         }
     }
 
-    private static void ReadStart(IStateReader state, EntitySpace space, ByteWriter answer)
+    public static void ReadStart(IStateReader state, EntitySpace space, ByteWriter answer)
     {
         var record = IdRecord.Of(state, space.Id) ?? IdRecord.New;
         EntityHead.In(space).Write(answer);
@@ -96,7 +96,7 @@ internal static class EntityQueries
         answer.Block(offer.Value);
     }
 
-    private static void WritePage(IEnumerable<KeyValuePair<byte[], byte[]>> rows, ByteWriter answer)
+    public static void WritePage(IEnumerable<KeyValuePair<byte[], byte[]>> rows, ByteWriter answer)
     {
         var page = new ByteWriter();
         var hasMore = false;

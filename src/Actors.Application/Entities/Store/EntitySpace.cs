@@ -33,6 +33,9 @@ internal enum EntityRow : byte
     /// <summary>The number of the last <see cref="ErasureMark"/>.</summary>
     Erasure = 42,
 
+    /// <summary>The entity's <see cref="IndexStore.RowList"/>.</summary>
+    IndexList = 43,
+
     /// <summary>This and the next kinds are in the space of the empty id, which all entities share.</summary>
     Expiry = 48,
     Receipt = 49,
@@ -44,6 +47,14 @@ internal enum EntityRow : byte
 
     /// <summary>By the key of a token's receipt: the erasure that its request has made. A purge erases that reply too.</summary>
     ErasingReply = 53,
+
+    /// <summary>For this and the next five kinds, see <see cref="IndexStore.IndexKeys"/>.</summary>
+    Indexes = 54,
+    IndexEntry = 55,
+    IndexTotal = 56,
+    IndexMark = 57,
+    Claim = 58,
+    ClaimReview = 59,
 }
 
 /// <summary>The part of the journal's state with the rows of one entity.</summary>

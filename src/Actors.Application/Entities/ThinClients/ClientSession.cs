@@ -7,6 +7,7 @@ using Actors.Flow;
 using Actors.Hosting.Clients;
 using Actors.Hosting.Connections;
 using Actors.Hosting.NamedTypes;
+using Actors.Indexes;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Projections;
@@ -115,6 +116,8 @@ internal sealed class ClientSession(
                 return null;
             case FrameKind.Fetch:
                 return (await TopicOf(request).FetchAsync(request.Sequence).ConfigureAwait(false)).Encode();
+            case FrameKind.Query or FrameKind.Watch when gateway.Indexes.TryGetValue(request.Region, out var index):
+                return await GatewayIndex.ServeAsync(index, request, stop).ConfigureAwait(false);
             default:
                 throw Unknown(request);
         }

@@ -1,6 +1,7 @@
 using Actors.Clustering;
 using Actors.Contracts;
 using Actors.Hosting;
+using Actors.Indexes;
 using Actors.Persistence;
 using Akka;
 using Akka.Actor;
@@ -33,6 +34,9 @@ internal sealed class GatewayFeature(ActorsBuilder declared) : NodeFeature
     /// <summary>By the names of their entities.</summary>
     public Dictionary<string, IActorRef> Regions { get; private set; } = [];
 
+    /// <summary>By their signatures.</summary>
+    public Dictionary<string, IndexReader> Indexes { get; private set; } = [];
+
     private Cluster? Cluster => _parts.IsMember ? Cluster.Get(_parts.System) : null;
 
     private ClusterIdentity? Identity => _parts.Host.Node.Root?.Local.Identity;
@@ -56,6 +60,7 @@ internal sealed class GatewayFeature(ActorsBuilder declared) : NodeFeature
             Application = parts.System.Name,
             Regions = declared.Entities.Values.ToDictionary(name => name, declared.Durable.ContainsKey),
             Topics = [.. declared.Topics.Keys],
+            Indexes = [.. parts.HostedIndexes.Select(index => index.Layout.Signature)],
         };
         parts.GatewayPort.Open = Accept;
     }
@@ -64,6 +69,7 @@ internal sealed class GatewayFeature(ActorsBuilder declared) : NodeFeature
     {
         var actors = ActorRegistry.For(parts.System).ToDictionary();
         Regions = declared.Entities.ToDictionary(entity => entity.Value, entity => actors[entity.Key]);
+        Indexes = parts.HostedIndexes.ToDictionary(index => index.Layout.Signature, index => parts.IndexAdmin.ReaderOf(index));
         if (Cluster is { } cluster)
             _pollRemoval = AskRepeater.RemovalsOf(cluster);
         _isActive = true;

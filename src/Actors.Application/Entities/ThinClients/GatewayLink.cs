@@ -7,8 +7,23 @@ using Akka.Remote.Transport;
 
 namespace Actors.ThinClients;
 
-/// <summary>The entities with a name, or a topic.</summary>
-internal readonly record struct GatewayTarget(string Name, bool IsTopic = false);
+internal enum TargetKind
+{
+    Entities,
+    Topic,
+    Index,
+}
+
+/// <param name="Name">That of the entities or the topic, or the signature of the index.</param>
+internal readonly record struct GatewayTarget(string Name, TargetKind Kind = TargetKind.Entities)
+{
+    public string WhyMissing => Kind switch
+    {
+        TargetKind.Entities => $"no node has '{Name}': use the name from AddEntity",
+        TargetKind.Topic => $"no node has '{Name}': use the name from AddTopic",
+        _ => $"no node has the index '{Name[..Name.LastIndexOf('#')]}' with these members: use the record of the nodes",
+    };
+}
 
 /// <summary>The client's end of the connection to one node. The router's lock guards its properties.</summary>
 internal sealed class GatewayLink : IGatewayEnd, IFlowOutput
@@ -37,7 +52,12 @@ internal sealed class GatewayLink : IGatewayEnd, IFlowOutput
 
     public bool IsClosed { get; set; }
 
-    public bool Has(GatewayTarget target) => target.IsTopic ? Offer.Topics.Contains(target.Name) : Offer.Regions.ContainsKey(target.Name);
+    public bool Has(GatewayTarget target) => target.Kind switch
+    {
+        TargetKind.Entities => Offer.Regions.ContainsKey(target.Name),
+        TargetKind.Topic => Offer.Topics.Contains(target.Name),
+        _ => Offer.Indexes.Contains(target.Name),
+    };
 
     public bool Write(CallFrame frame) => StreamAssociation.Enqueue(_connection, GatewayPort.Wrap(frame.Encode().Written));
 

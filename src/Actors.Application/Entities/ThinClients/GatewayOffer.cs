@@ -15,6 +15,7 @@ internal sealed record GatewayOffer
         Topic = 6,
         ClusterId = 7,
         ContractsAt = 8,
+        Index = 9,
     }
 
     /// <summary>The name of the actor system.</summary>
@@ -36,6 +37,9 @@ internal sealed record GatewayOffer
 
     public HashSet<string> Topics { get; init; } = [];
 
+    /// <summary>By their signatures.</summary>
+    public HashSet<string> Indexes { get; init; } = [];
+
     public static GatewayOffer Decode(ReadOnlyMemory<byte> bytes)
     {
         var offer = new GatewayOffer();
@@ -50,6 +54,7 @@ internal sealed record GatewayOffer
                 case Field.ContractsAt: offer.ContractsAt = field.Int64(); break;
                 case Field.Region: offer.Regions[field.Text()] = true; break;
                 case Field.OrdinaryRegion: offer.Regions[field.Text()] = false; break;
+                case Field.Index: offer.Indexes.Add(field.Text()); break;
                 case Field.Topic: offer.Topics.Add(field.Text()); break;
             }
         }
@@ -68,5 +73,7 @@ internal sealed record GatewayOffer
             fields.Text((int)(isDurable ? Field.Region : Field.OrdinaryRegion), name);
         foreach (var topic in Topics)
             fields.Text((int)Field.Topic, topic);
+        foreach (var index in Indexes)
+            fields.Text((int)Field.Index, index);
     });
 }

@@ -38,7 +38,7 @@ internal sealed class GatewayPool(string application, Func<long, bool> mayCall)
     {
         NoteServing();
         var isServed = _servedAt is { } last && Stopwatch.GetElapsedTime(last) < UnhealthyAfter;
-        return isServed ? FirstMissing(topics.Select(name => new GatewayTarget(name, IsTopic: true))) : WhyNoGateway;
+        return isServed ? FirstMissing(topics.Select(name => new GatewayTarget(name, TargetKind.Topic))) : WhyNoGateway;
     }
 
     public string WhyNoGatewayFor(GatewayTarget target) => FirstMissing([target]) ?? WhyNoGateway;
@@ -52,7 +52,7 @@ internal sealed class GatewayPool(string application, Func<long, bool> mayCall)
     /// <summary>The home of the entity if that is known. A topic keeps the order of each node, so it stays with one.</summary>
     public GatewayLink? For(GatewayTarget target, string entity)
     {
-        if (target.IsTopic)
+        if (target.Kind is TargetKind.Topic)
             return FirstServing(target, from: 0);
         if (!_called.TryGetValue(target, out var homes))
         {
@@ -98,7 +98,7 @@ internal sealed class GatewayPool(string application, Func<long, bool> mayCall)
 
     private string? FirstMissing(IEnumerable<GatewayTarget> targets) => targets
         .Where(target => _links.Count > 0 && !_links.Exists(link => link.Has(target)))
-        .Select(target => $"no node has '{target.Name}': use the name from {(target.IsTopic ? "AddTopic" : "AddEntity")}")
+        .Select(target => target.WhyMissing)
         .FirstOrDefault();
 
     private void NoteServing()

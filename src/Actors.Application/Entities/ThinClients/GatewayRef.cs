@@ -21,9 +21,9 @@ internal sealed class GatewayRef(GatewayRouter router, GatewayTarget target, Gat
 
     public void Forget(long call) => router.Forget(call);
 
-    /// <summary>Sends a frame once.</summary>
-    public Task<TReply> CallAsync<TReply>(CallFrame frame, TimeSpan timeout, CancellationToken cancellation) =>
-        new OpenCall<TReply>(router.Table) { Recipient = this, Request = frame, Repeats = false }.RunAsync(timeout, cancellation);
+    /// <param name="repeats">True sends the frame to another gateway too, when one is silent or gone.</param>
+    public Task<TReply> CallAsync<TReply>(CallFrame frame, TimeSpan timeout, CancellationToken cancellation, bool repeats = false) =>
+        new OpenCall<TReply>(router.Table) { Recipient = this, Request = frame, Repeats = repeats }.RunAsync(timeout, cancellation);
 
     /// <summary>As <see cref="CallAsync"/>, with the failures of a group.</summary>
     public async Task OperateAsync(CallFrame frame, TimeSpan timeout, CancellationToken cancellation)

@@ -227,6 +227,13 @@ internal sealed class GatewayRouter(ExtendedActorSystem system, CallTable table,
             return;
         }
 
+        // A client may have thousands of live lists. They must not use up the credit of its calls.
+        if (attempt.Frame.Kind is FrameKind.Watch)
+        {
+            link.Write(attempt.Frame);
+            return;
+        }
+
         // A topic has one fetch at a time. If that waited behind an overload, the listeners would get a gap.
         var waiting = attempt.Frame.Kind switch
         {
@@ -295,8 +302,8 @@ internal sealed class GatewayRouter(ExtendedActorSystem system, CallTable table,
         /// <summary>The gateways of the earlier attempts. Their late replies count, so they keep the call until it ends.</summary>
         public required GatewayLink[] Earlier { get; init; }
 
-        /// <summary>Null for a fetch, which waits on purpose.</summary>
-        public AttemptMeter? Meter { get; } = frame.Kind is FrameKind.Fetch ? null : new AttemptMeter(target.Name);
+        /// <summary>Null for a long poll.</summary>
+        public AttemptMeter? Meter { get; } = frame.IsLongPoll ? null : new AttemptMeter(target.Name);
 
         /// <summary>Frees the places that the call still has at its gateways.</summary>
         public void OnEnd(AttemptOutcome outcome)

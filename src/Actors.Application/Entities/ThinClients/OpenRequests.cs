@@ -13,13 +13,13 @@ internal sealed class OpenRequests
     private readonly Dictionary<long, List<Request>> _open = [];
     private long _bytes;
 
-    /// <summary>A client always waits for the messages of its topics, so fetches do not count.</summary>
+    /// <summary>A client always waits for the news of its topics and lists, so long polls do not count.</summary>
     public bool HasCalls
     {
         get
         {
             lock (_open)
-                return _open.Values.Any(requests => requests[0].Kind is not FrameKind.Fetch);
+                return _open.Values.Any(requests => !requests[0].IsLongPoll);
         }
     }
 
@@ -30,7 +30,7 @@ internal sealed class OpenRequests
         {
             if (_bytes > MaxBytes)
                 return null;
-            var request = new Request(frame.Call, frame.Kind, bytes + FlowControl.OpenOverhead, new CancellationTokenSource());
+            var request = new Request(frame.Call, frame.IsLongPoll, bytes + FlowControl.OpenOverhead, new CancellationTokenSource());
             _open.TryAdd(frame.Call, []);
             _open[frame.Call].Add(request);
             _bytes += request.Bytes;
@@ -69,5 +69,5 @@ internal sealed class OpenRequests
     }
 
     /// <param name="Stop">It has no timer, so nothing disposes it.</param>
-    public sealed record Request(long Call, FrameKind Kind, int Bytes, CancellationTokenSource Stop);
+    public sealed record Request(long Call, bool IsLongPoll, int Bytes, CancellationTokenSource Stop);
 }

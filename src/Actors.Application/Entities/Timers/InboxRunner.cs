@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Actors.Indexes;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Projections;
 using Actors.Replication;
@@ -271,11 +272,26 @@ internal sealed class InboxRunner
                 return Progress.Stuck;
             }
 
-            decision.Changes.Commit.Trace = meter.Next;
-            if (!await TryCommitAsync(item, decision).ConfigureAwait(false))
+            bool isCommitted;
+            try
+            {
+                isCommitted = await TryCommitAsync(item, decision, meter).ConfigureAwait(false);
+            }
+            catch (KeyTakenException taken)
+            {
+                decision = StoredEntity.Refused(decision, taken);
+                isCommitted = await TryCommitAsync(item, decision, meter).ConfigureAwait(false);
+            }
+
+            if (!isCommitted)
                 return ReadAgain();
             outcome = decision.Answer.Kind;
             return Progress.Committed;
+        }
+        catch (IndexIncompleteException incomplete)
+        {
+            Warn($"its {SubjectOf(item.Parcel)}", incomplete);
+            return Progress.Stuck;
         }
         finally
         {
@@ -283,9 +299,10 @@ internal sealed class InboxRunner
         }
     }
 
-    private async Task<bool> TryCommitAsync(InboxItem item, Decision decision)
+    private async Task<bool> TryCommitAsync(InboxItem item, Decision decision, TurnMeter meter)
     {
         var commit = decision.Changes.Commit;
+        commit.Trace = meter.Next;
         commit.Handled = item.Number;
         if (decision.Failure is not null && item.Parcel.Kind is ParcelKind.Tell)
             _entity.Host.Log.Warning("a Tell to {0} has failed: {1}", _entity.Name, decision.Answer.Reason);

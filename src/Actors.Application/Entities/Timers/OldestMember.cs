@@ -11,23 +11,28 @@ internal sealed class OldestMember(ExtendedActorSystem system, Jobs jobs, string
 {
     private readonly Cluster _cluster = Cluster.Get(system);
     private readonly HashSet<Member> _up = [];
+    private string? _furtherRole;
     private Jobs? _running;
 
     public override ActorPath Path { get; } = system.Provider.TempPath();
 
     public override IActorRefProvider Provider => system.Provider;
 
+    /// <param name="furtherRole">If given, only the members that have this role too count.</param>
     /// <exception cref="ConfigurationException">The application has replaced the roles.</exception>
-    public void Subscribe()
+    public void Subscribe(string? furtherRole = null)
     {
+        _furtherRole = furtherRole;
         if (!_cluster.SelfRoles.Contains(role))
-            throw new ConfigurationException($"akka.cluster.roles lacks {role}, so timers, messages or effects would wait: add it");
+            throw new ConfigurationException($"akka.cluster.roles lacks {role}, so timers, messages, effects or indexes would wait: add it");
         _cluster.Subscribe(this, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
     }
 
     protected override void TellInternal(object message, IActorRef sender)
     {
         if (message is not ClusterEvent.IMemberEvent { Member: var member } || !member.HasRole(role))
+            return;
+        if (!string.IsNullOrEmpty(_furtherRole) && !member.HasRole(_furtherRole))
             return;
         _up.Remove(member);
         if (member.Status is MemberStatus.Up)

@@ -18,7 +18,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
     public IReadOnlyList<ApiRoute> Routes { get; } =
     [
         .. Keys(Group, ""), .. Keys(Keyspace, "InKeyspace"), .. Groups(), .. Operations(), .. Shards(), .. Broadcasts(), .. Node(),
-        .. JournalEndpoints.Routes(), .. EntityEndpoints.Routes(),
+        .. JournalEndpoints.Routes(), .. EntityEndpoints.Routes(), .. IndexEndpoints.Routes(),
         .. ProjectionEndpoints.Routes(), .. NodesEndpoints.Routes(), .. BackupEndpoints.Routes(),
         .. BacklogEndpoints.Routes(Group, ""), .. BacklogEndpoints.Routes(Keyspace, "InKeyspace"),
         .. StateEndpoints.Routes(Group, Keyspace),

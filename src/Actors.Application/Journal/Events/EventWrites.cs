@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Actors.Persistence.Import;
+using Actors.Persistence.IndexStore;
 using Actors.Replication;
 using Actors.Wire;
 
@@ -44,14 +45,16 @@ internal sealed class EventWrites
         if (hasMany && context.State.Level < JournalMachine.ThirdLevel)      // replies are replicated state: the words of earlier versions
             throw new CommandRejectedException($"{(byte)JournalRequest.WriteMany} is not a command of this version");
         var writes = new EventWrites(context);
+        var indexes = new IndexedCommits(context);
         do
-            writes.Write(ref reader, answer);
+            writes.Write(ref reader, answer, indexes);
         while (hasMany && reader.Remaining > 0);
         writes.End();
+        indexes.End();
     }
 
     /// <summary>Stores events if they follow the present ones.</summary>
-    private void Write(ref ByteReader reader, ByteWriter answer)
+    private void Write(ref ByteReader reader, ByteWriter answer, IndexedCommits indexes)
     {
         var id = reader.Block().Span;
         var (number, known) = (reader.Int64(), IdRecord.Of(_state, id));
@@ -70,6 +73,7 @@ internal sealed class EventWrites
         }
 
         answer.Int64(Append(id, known, number, ref reader));
+        indexes.MarkStale(id);
     }
 
     /// <summary>Stores events from a number on, and returns the last number.</summary>

@@ -11,6 +11,9 @@ internal enum FailureMark
 
     /// <summary>No entity can have the id.</summary>
     InvalidEntityId,
+
+    /// <summary>A query of an index has a value, a size or a cursor that it cannot take.</summary>
+    InvalidQuery,
 }
 
 /// <summary>Callers catch and assert the released types of exceptions. So these types stay, and carry marks in their data.</summary>

@@ -66,6 +66,9 @@ public sealed class OperationFailedException : Exception
     /// <summary>True when the request has run before, and its entity has erased the reply. It does not run again.</summary>
     public bool IsErased { get; internal init; }
 
+    /// <summary>The name of the unique index in which another entity has the key, if that is why a request was refused.</summary>
+    public string? TakenIndex { get; internal init; }
+
     /// <summary>True when the caller must ask for something else. No group has refused the request.</summary>
     internal bool IsMisuse { get; init; }
 

@@ -156,6 +156,8 @@ internal sealed class RestoreOperations(
         context.ContinueFrom(finalRevision ?? restore.Revision);
         events.StartAfter(context.Index);       // the restored changes were published in another cluster
         (machine as ILossAware)?.OnRestored(context);
+        if (restore.Revision != Restore.OfWholeCluster)
+            (machine as ILossAware)?.OnRestoredAlone(context);
         space.Backlog?.Sweep.Restart();
         if (!restore.IsOfFile && space.LibraryLevel >= GroupLevel.Backups)
             (machine as IBackupAware)?.OnClusterRestored(context);

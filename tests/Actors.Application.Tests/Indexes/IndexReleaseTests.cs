@@ -129,11 +129,14 @@ public sealed class IndexReleaseTests : IndexTest
     public async Task A_group_that_goes_back_alone_gets_the_claims_of_the_other_ones_again()
     {
         var repository = await FillAndBackUpAsync(firstOnly: 5);
-        var options = new RestoreOptions { Selection = new(BackupScope.Group, Journal.Names[1]), Replace = true };
+        var earlier = new RestoreOptions { Selection = new(BackupScope.Group, Journal.Names[1]), Backup = (await repository.ListAsync())[0].Id };
+        await App.System.GetClusterAdmin().BackupAsync(repository, new BackupOptions());
         var lost = Enumerable.Range(5, 15).Where(each => Journal.IndexOf($"customer-c{each}") == 1).ToList();
 
-        await App.System.GetClusterAdmin().RestoreAsync(repository, options);
+        Node = SettingsIn("second");
         await StartAsync<IndexedCustomer>();
+        await App.System.GetClusterAdmin().RestoreAsync(repository, earlier);
+        await App.System.GetClusterAdmin().RestoreAsync(repository, new RestoreOptions { Selection = new(BackupScope.Group, Journal.Names[0]) });
 
         foreach (var each in lost)
             await Of($"c{each}").Ask(new Customer($"m{each}"));

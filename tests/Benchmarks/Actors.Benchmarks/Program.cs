@@ -139,7 +139,9 @@ internal static class Program
         };
         var known = Enum.GetValues<ShopPart>().ToDictionary(part => part.Name(), part => (ShopPart?)part);
         var all = string.Join(',', known.Keys);
-        var parts = List("--parts", $"What is measured: {all}", all, text => known.GetValueOrDefault(text));
+        var usual = string.Join(',', known.Keys.Where(name => !name.StartsWith("index", StringComparison.Ordinal)));
+        var entities = Number("--entities", "The size to which index-growth fills each list", 1_000_000);
+        var parts = List("--parts", $"What is measured: {all}", usual, text => known.GetValueOrDefault(text));
         var rounds = Number("--rounds", "How often the parts from start to idle are measured", 3);
         var seconds = Number("--seconds", "Length of each of their measurements in seconds", 10);
         var warmup = WarmupOption();
@@ -155,10 +157,10 @@ internal static class Program
             DefaultValueFactory = _ => "artifacts/application",
         };
         var noBuild = new Option<bool>("--no-build") { Description = "Uses the applications as an earlier run has built them" };
-        const string Description = "Rates and failovers of sharded carts behind HTTP, beside Akka.Persistence.Sql and Orleans; needs root";
+        const string Description = "Rates and failovers of sharded carts behind HTTP, beside Akka.Persistence.Sql, Orleans and Marten; needs root";
         var command = new Command("application", Description)
         {
-            systems, parts, rounds, seconds, warmup, outstanding, strikes, restarts, settle, minutes, orleans, logs, noBuild,
+            systems, parts, rounds, seconds, warmup, outstanding, strikes, restarts, settle, minutes, orleans, logs, noBuild, entities,
         };
         return Run(command, args, (parsed, report, cancellation) => ShopRun.RunAsync(
             [.. parsed.GetRequiredValue(systems).Split(',').Select(name => ShopSystem.Named(name, parsed.GetValue(orleans)))],
@@ -166,7 +168,7 @@ internal static class Program
                 parsed.GetRequiredValue(parts), parsed.GetRequiredValue(rounds), parsed.GetRequiredValue(seconds), parsed.GetValue(warmup),
                 parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(strikes), parsed.GetRequiredValue(restarts),
                 parsed.GetRequiredValue(settle), parsed.GetRequiredValue(minutes), parsed.GetRequiredValue(logs),
-                Builds: !parsed.GetValue(noBuild)),
+                Builds: !parsed.GetValue(noBuild), parsed.GetRequiredValue(entities)),
             report, cancellation));
     }
 

@@ -9,7 +9,7 @@ var mistake = new StrongBox<string?>();
 AppContext.SetData(Job.SwitchName, mistake);
 var answers = Console.Out;
 Console.SetOut(Console.Error);      // Akka may log to the console
-Swarm[] swarms = [.. NetworkSwarm.WithOthers, ProjectionSwarm.Swarm, FailoverSwarm.Swarm, StoreCrashes.Swarm];
+Swarm[] swarms = [.. NetworkSwarm.WithOthers, ProjectionSwarm.Swarm, FailoverSwarm.Swarm, StoreCrashes.Swarm, IndexSchedules.Swarm];
 while (Console.ReadLine() is { } line)
 {
     var job = JsonSerializer.Deserialize<Job>(line)!;

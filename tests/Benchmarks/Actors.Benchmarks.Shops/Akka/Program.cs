@@ -23,6 +23,7 @@ const string Common = """
 
 var builder = Shop.CreateBuilder(args);
 var seeds = builder.Setting("hosts").Split(',').Select(host => $"{host}:{Shop.ClusterPort}").ToList();
+var hasUsers = builder.Setting("users") == bool.TrueString;
 builder.Services.AddHealthChecks();
 if (builder.Setting("system") == "akka-sql")
     AddSql();
@@ -30,12 +31,22 @@ else if (builder.Setting("system") == "actors-ordinary")
     AddActors<OrdinaryCart>();
 else
     AddActors<Cart>();
-Shop.Run<CartItems>(builder, app => app.MapGet("/relay", (int teams, int seconds, bool sends) =>
-    Relay.RunAsync(new Entities<Relay>(app.Services.GetRequiredService<ActorSystem>()), teams, seconds, sends)));
+Shop.Run<CartItems>(builder, app =>
+{
+    app.MapGet("/relay", (int teams, int seconds, bool sends) =>
+        Relay.RunAsync(new Entities<Relay>(app.Services.GetRequiredService<ActorSystem>()), teams, seconds, sends));
+    if (!hasUsers)
+        return;
+    app.MapUsers();
+    app.MapGet("/fill", (string prefix, int from, int to, bool closes, AkkaUsers users) => users.FillAsync(prefix, from, to, closes));
+    app.MapGet("/rebuild", (AkkaUsers users) => users.RebuildAsync());
+});
 
 void AddActors<TCart>() where TCart : class
 {
     builder.Services.AddSingleton<IShop<CartItems>, AkkaShop<TCart>>();
+    if (hasUsers)
+        builder.Services.AddSingleton<IUsers, AkkaUsers>().AddSingleton<AkkaUsers>();
     var config = $$"""
         actors {
           cluster = app, node = {{builder.Setting("node")}}, address = "{{builder.Setting("host")}}:{{Shop.ClusterPort}}", insecure = on
@@ -48,6 +59,12 @@ void AddActors<TCart>() where TCart : class
         shop.AddEntity<TCart>("carts");
         if (builder.Setting("relays") == bool.TrueString)
             shop.AddEntity<Relay>("relays");
+        if (hasUsers)
+        {
+            shop.AddEntity<User>("users").AddEntity<PlainUser>("plain-users");
+            shop.ConfigureAkka(akka => akka.AddHocon($"actors.http.port = {AkkaUsers.ApiPort}", HoconAddMode.Prepend));
+        }
+
         if (builder.Setting("system") == "actors-projection")
             shop.AddProjection<Demand>("demand");
         shop.ConfigureAkka(akka => akka.AddHocon($"{Common}\n{config}", HoconAddMode.Prepend));

@@ -10,32 +10,49 @@ internal sealed class ShopClient : IDisposable
         Timeout = LoadClients.Timeout,
     };
 
+    /// <summary>For requests that run a whole measurement in a node.</summary>
+    private readonly HttpClient _patient = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromMinutes(3) };
+
     private sealed record CartItems(string[] Items);
 
     public static string UrlOf(int node) => $"http://{Network.Address(node)}:8080";
 
-    public async Task AddAsync(int node, string cart, string item, CancellationToken cancellation) =>
-        (await SendAsync(HttpMethod.Put, node, $"carts/{cart}/{item}", cancellation)).Dispose();
+    public Task AddAsync(int node, string cart, string item, CancellationToken cancellation) =>
+        SendAsync(HttpMethod.Put, node, $"carts/{cart}/{item}", cancellation);
 
-    /// <summary>Receives a cart without parsing it, which would take processor time from the nodes.</summary>
-    public async Task ReadAsync(int node, string cart, CancellationToken cancellation) =>
-        (await SendAsync(HttpMethod.Get, node, $"carts/{cart}", cancellation)).Dispose();
+    public Task ReadAsync(int node, string cart, CancellationToken cancellation) => SendAsync(HttpMethod.Get, node, $"carts/{cart}", cancellation);
+
+    /// <summary>Receives the answer without parsing it, which would take processor time from the nodes.</summary>
+    public async Task SendAsync(HttpMethod method, int node, string path, CancellationToken cancellation) =>
+        (await RequestAsync(_http, method, node, path, cancellation)).Dispose();
 
     public async Task<string[]> ItemsAsync(int node, string cart, CancellationToken cancellation) =>
         (await GetAsync<CartItems>(node, $"carts/{cart}", cancellation)).Items;
 
     public async Task<T> GetAsync<T>(int node, string path, CancellationToken cancellation)
     {
-        using var response = await SendAsync(HttpMethod.Get, node, path, cancellation);
+        using var response = await RequestAsync(_http, HttpMethod.Get, node, path, cancellation);
         return (await response.Content.ReadFromJsonAsync<T>(cancellation))!;
     }
 
-    public void Dispose() => _http.Dispose();
+    /// <summary>As <see cref="GetAsync"/>, with a time limit of minutes.</summary>
+    public async Task<T> RunAsync<T>(int node, string path, CancellationToken cancellation)
+    {
+        using var response = await RequestAsync(_patient, HttpMethod.Get, node, path, cancellation);
+        return (await response.Content.ReadFromJsonAsync<T>(cancellation))!;
+    }
 
-    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, int node, string path, CancellationToken cancellation)
+    public void Dispose()
+    {
+        _http.Dispose();
+        _patient.Dispose();
+    }
+
+    private static async Task<HttpResponseMessage> RequestAsync(
+        HttpClient http, HttpMethod method, int node, string path, CancellationToken cancellation)
     {
         using var request = new HttpRequestMessage(method, $"{UrlOf(node)}/{path}");
-        var response = await _http.SendAsync(request, cancellation);
+        var response = await http.SendAsync(request, cancellation);
         if (response.IsSuccessStatusCode)
             return response;
         using (response)

@@ -119,5 +119,6 @@ internal sealed class ShopCluster(ShopOrder order) : IDisposable
         .. order.System.Dotnet, $"--urls={ShopClient.UrlOf(node)}", $"--system={order.System.Name}", $"--node=n{node}",
         $"--host={Network.Address(node)}", $"--hosts={string.Join(',', Numbers.Select(Network.Address))}",
         $"--data={_folder}/n{node}", $"--database={database}", $"--relays={order.Options.Parts.Contains(ShopPart.Messages)}",
+        $"--users={order.Options.Parts.Any(part => part is ShopPart.Indexes or ShopPart.IndexGrowth)}",
     ]);
 }

@@ -19,6 +19,9 @@ internal sealed record RoundResult(string System, List<string> Versions, List<Sh
 
     /// <summary>Null for a peer.</summary>
     public RelayResult? Relay { get; init; }
+
+    /// <summary>Null for a peer.</summary>
+    public IndexGrowth? Growth { get; init; }
 }
 
 /// <summary>One round of one system: its rates, and its processor time at rest.</summary>
@@ -55,7 +58,16 @@ internal sealed class ShopRound(ShopCluster cluster, ShopRun.Options options, Ca
         var start = order.Options.Parts.Contains(ShopPart.Start) ? await round.StartAsync() : null;
         var rates = await round.RatesAsync();
         var relay = order.Options.Parts.Contains(ShopPart.Messages) && !order.System.UsesPostgres ? await round.RelayAsync() : null;
-        return new RoundResult(order.System.Name, cluster.Versions, rates, idle) { Start = start, Relay = relay };
+        var indexes = new IndexRound(cluster, order.Options, cancellation);
+        if (order.Options.Parts.Contains(ShopPart.Indexes))
+        {
+            await indexes.WarmUpAsync();
+            foreach (var (name, request) in indexes.Rates)
+                rates.Add(await round.MeasureAsync(name, request, order.Options.Seconds));
+        }
+
+        var growth = order.Options.Parts.Contains(ShopPart.IndexGrowth) && !order.System.UsesPostgres ? await indexes.GrowAsync() : null;
+        return new RoundResult(order.System.Name, cluster.Versions, rates, idle) { Start = start, Relay = relay, Growth = growth };
     }
 
     private async Task<RelayResult> RelayAsync()

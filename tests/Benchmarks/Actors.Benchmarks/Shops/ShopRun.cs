@@ -11,6 +11,8 @@ internal enum ShopPart
     Mixed,
     Many,
     Messages,
+    Indexes,
+    IndexGrowth,
     Idle,
     KillYoung,
     KillOldest,
@@ -24,7 +26,7 @@ internal static class ShopRun
 {
     public sealed record Options(
         IReadOnlyList<ShopPart> Parts, int Rounds, int Seconds, int? Warmup, int Outstanding,
-        int Strikes, int Restarts, int SettleSeconds, int Minutes, string Logs, bool Builds);
+        int Strikes, int Restarts, int SettleSeconds, int Minutes, string Logs, bool Builds, int Entities);
 
     public static string Name(this ShopPart part) => JsonNamingPolicy.KebabCaseLower.ConvertName(part.ToString());
 

@@ -14,6 +14,8 @@ internal static class ShopTables
             PrintRates(rates.Key, rates.ToLookup(each => each.System, each => each.rate));
         if (rounds.Any(round => round.Relay is not null))
             PrintRelays(rounds.Where(round => round.Relay is not null).ToLookup(round => round.System, round => round.Relay!));
+        if (rounds.Any(round => round.Growth is not null))
+            PrintGrowth(rounds.Where(round => round.Growth is not null));
         if (rounds is [{ IdlePercent: not null }, ..])
             PrintIdle(rounds.ToLookup(round => round.System, round => round.IdlePercent!.Value));
     }
@@ -39,7 +41,7 @@ internal static class ShopTables
         var first = systems.First();
         var ratio = $"{first.Key} ÷ this";
         Report.Table(
-            $"HTTP {name} of carts",
+            $"HTTP {name}",
             ["system", "rounds", "per second", ratio, "p99, ms", "server CPU, µs", "client CPU, µs", "bytes", "other programs", "failed"],
             systems.Select(runs => new[]
             {
@@ -54,6 +56,17 @@ internal static class ShopTables
         static double Median(IEnumerable<ShopRate> runs, Func<DriveResult, double> value) =>
             Statistics.Median(runs.Select(run => value(run.Result)));
     }
+
+    private static void PrintGrowth(IEnumerable<RoundResult> rounds) => Report.Table(
+        "A page of 20 as its index grows",
+        ["system", "entities", "among 10,000, ms", "many ÷ few", "open ones, ms", "after many have closed ÷ few", "entities built/s"],
+        from round in rounds
+        let growth = round.Growth!
+        select new[]
+        {
+            round.System, $"{growth.Entities:n0}", $"{growth.Few:f2}", $"{growth.Many / growth.Few:f2}", $"{growth.FewOpen:f2}",
+            $"{growth.ManyOpen / growth.FewOpen:f2}", $"{growth.BuiltPerSecond:n0}",
+        });
 
     private static void PrintStart(ILookup<string, DriveResult[]> systems) => Report.Table(
         "HTTP writes after a start",

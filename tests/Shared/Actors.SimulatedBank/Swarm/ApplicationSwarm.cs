@@ -18,6 +18,9 @@ public enum Scenario
     FailingFrontEnd,
     InterruptedMessages,
     IsolatedReads,
+
+    /// <summary>Each fifth seed has it, so the draw of the others is that of the recorded seeds.</summary>
+    Indexes,
 }
 
 /// <summary>The swarm <c>application</c>: entities, projections and a topic on up to five changing members and a thin client.</summary>
@@ -34,7 +37,7 @@ public sealed class ApplicationSwarm
     private static readonly string[] Ids = ["a", "b", "c", "d", "e", "f"];
     private static readonly string[] QuietIds = ["quiet-1", "quiet-2", "quiet-3"];
 
-    private static readonly Scenario[] Scenarios = [.. Enum.GetValues<Scenario>(), Scenario.OrderlyStops, Scenario.Releases];
+    private static readonly Scenario[] Scenarios = [.. Enum.GetValues<Scenario>()[..^1], Scenario.OrderlyStops, Scenario.Releases];
 
     private readonly SimulatedCluster _cluster;
     private readonly Witness _witness;
@@ -42,6 +45,7 @@ public sealed class ApplicationSwarm
     private readonly Shoppers _shoppers;
     private readonly ProfileUsers _profileUsers;
     private readonly Releases? _releases;
+    private readonly Members? _members;
     private readonly Random _random;
     private readonly Scenario _scenario;
     private readonly bool _isMixed;
@@ -56,9 +60,10 @@ public sealed class ApplicationSwarm
         _random = cluster.Random;
         _shoppers = new Shoppers(_random, _witness);
         _profileUsers = new ProfileUsers(cluster, _witness);
-        _scenario = _random.GetItems(Scenarios, 1)[0];
+        _scenario = cluster.Seed > 0 && cluster.Seed % 5 == 0 ? Scenario.Indexes : _random.GetItems(Scenarios, 1)[0];
         _isMixed = _random.Next(4) == 0;
         _releases = _scenario is Scenario.Releases ? new Releases(cluster, _witness) : null;
+        _members = _scenario is Scenario.Indexes ? new Members(cluster, _witness) : null;
         var journals = $"akka.persistence.journal.replicated.groups = {_random.Next(1, 3)}";
         cluster.ConfigureServices = services =>
         {
@@ -66,7 +71,11 @@ public sealed class ApplicationSwarm
             var instances = services.Select(service => service.ImplementationInstance).ToList();
             var declared = instances.OfType<ActorsBuilder>().Single();
             if (instances.OfType<SimulatedNode>().Single() is var node && node != _frontEnd)
+            {
                 _releases?.Declare(declared, node);
+                _members?.Declare(declared, node);
+            }
+
             declared.DirectCalls = !_isMixed || _random.Next(2) == 0;
             declared.ConfigureAkka(akka => akka.AddHocon(journals, HoconAddMode.Prepend));
             services.AddSingleton(_witness).AddSingleton<ILoggerProvider, InvariantWatch>();
@@ -108,6 +117,7 @@ public sealed class ApplicationSwarm
         var changes = _scenario switch
         {
             Scenario.Releases => _releases!.RollOutAndBackAsync(),
+            Scenario.Indexes => _members!.RollOutAsync(),
             Scenario.ChangingNodes => ChangeNodesAsync(),
             Scenario.InterruptedJoin => InterruptJoinAsync(),
             Scenario.FailingFrontEnd => StrikeFrontEndAsync(),
@@ -200,7 +210,9 @@ public sealed class ApplicationSwarm
 
     private Task UseAsync(SimulatedNode node, string id) => TryAsync(node, async () =>
     {
-        if (_releases is not null && _random.Next(3) == 0)
+        if (_members is not null && _random.Next(4) > 0)
+            await _members.UseAsync(node, ++_numbers);
+        else if (_releases is not null && _random.Next(3) == 0)
             await _releases.UseAsync(node, ++_numbers);
         else if (_random.Next(7) == 0)
             await _profileUsers.UseAsync(node, ++_numbers);
@@ -326,6 +338,8 @@ public sealed class ApplicationSwarm
             await _cluster.EventuallyAsync(() => _releases.UseListAsync(nodes[0], ++_numbers));
         }
 
+        if (_members is not null)
+            await _cluster.EventuallyAsync(() => _members.AuditAsync(nodes[0]));
         await _cluster.EventuallyAsync(() => _customers.AuditAsync(nodes[0]));
         await _cluster.EventuallyAsync(() => _shoppers.AuditAsync(nodes[0]));
         await _cluster.EventuallyAsync(() => _profileUsers.AuditAsync(nodes[0]));

@@ -1,5 +1,3 @@
-using Akka.Actor;
-
 namespace Actors.Hosting;
 
 /// <summary>Serves client nodes and reports, and follows the events of the Akka cluster and the node's certificates.</summary>

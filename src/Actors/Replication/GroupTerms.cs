@@ -77,6 +77,7 @@ internal static class GroupLevel
     public const int ProjectionPolls = 6;
     public const int Increments = 6;
     public const int Regions = 7;
+    public const int StructDefaults = 8;
     public const int EqualKeys = 8;
     public const int OnlyHandlers = 8;
 

@@ -23,7 +23,9 @@ public sealed class JsonCodec(JsonSerializerOptions options) : IValueCodec
     internal JsonSerializerOptions Options => options;
 
     /// <summary>What groups and their clients use. The methods of this class stay as they are, because old log entries need them.</summary>
-    internal IValueCodec Lossless => field ??= new LosslessJson(options, GroupLevel.ComparedObjects);
+    internal IValueCodec Lossless => field ??= new LosslessJson(options, GroupLevel.StructDefaults);
+
+    private IValueCodec WithoutStructDefaults => field ??= new LosslessJson(options, GroupLevel.ComparedObjects);
 
     private IValueCodec WithoutObjectChecks => field ??= new LosslessJson(options, GroupLevel.WholeValues);
 
@@ -38,7 +40,8 @@ public sealed class JsonCodec(JsonSerializerOptions options) : IValueCodec
     /// <summary>What a group uses at a <see cref="GroupLevel"/>. All levels write the same bytes.</summary>
     internal IValueCodec At(int level) => level switch
     {
-        >= GroupLevel.ComparedObjects => Lossless,
+        >= GroupLevel.StructDefaults => Lossless,
+        >= GroupLevel.ComparedObjects => WithoutStructDefaults,
         GroupLevel.WholeValues => WithoutObjectChecks,
         GroupLevel.LosslessJson => WithoutTypeChecks,
         _ => this,

@@ -22,7 +22,8 @@ internal sealed class LosslessJson(JsonSerializerOptions options, int level, IRe
 
     private readonly JsonSerializerOptions _reading = new(options)
     {
-        TypeInfoResolver = (options.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(AddSetters),
+        TypeInfoResolver = (options.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(AddSetters)
+            .WithAddedModifier(level >= GroupLevel.StructDefaults ? StructDefaults.AddTo : _ => { }),
     };
 
     private readonly ConcurrentDictionary<Type, AmbiguousParts> _ambiguousParts = [];

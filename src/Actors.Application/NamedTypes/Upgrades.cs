@@ -19,6 +19,9 @@ internal sealed class Upgrades : Setup
     /// <summary>The same for each order of the calls.</summary>
     public IEnumerable<string> Names => _steps.Values.Select(step => step.Names).Order(StringComparer.Ordinal);
 
+    /// <summary>The old types.</summary>
+    public IEnumerable<Type> Replaced => _steps.Keys;
+
     /// <exception cref="ConfigurationException">The old type has an upgrade already, or the step closes a cycle.</exception>
     public void Add(UpgradeStep step)
     {

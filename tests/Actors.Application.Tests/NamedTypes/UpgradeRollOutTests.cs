@@ -50,6 +50,27 @@ public sealed class UpgradeRollOutTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_token_gets_its_reply_from_a_node_without_the_upgrade_whichever_front_end_repeats_it()
+    {
+        await StartAsync<BarWithBothHandlers>(_ => { });
+        var old = await FrontEndAsync(_ => { });
+        var upgraded = await FrontEndAsync(BarUpgrades.All);
+
+        await old.Ask(new SpendV1(1), "old first");
+        await upgraded.Ask(new Spend(200), "new first");
+
+        Assert.Equal(Tab.Of(1), await upgraded.Ask(new Spend(100), "old first"));
+        Assert.Equal(Tab.Of(1, 2), await old.Ask(new SpendV1(2), "new first"));
+        Assert.Equal(Tab.Of(1, 2), await old.Ask(Order.Look));
+
+        async Task<EntityRef> FrontEndAsync(Action<ActorsBuilder> upgrades)
+        {
+            var app = await _cluster.StartClientAsync(all => upgrades(all.AddEntity<BarWithBothHandlers>("bars", OnRole, shards: 2)));
+            return app.Get<Entities<BarWithBothHandlers>>()["ann"];
+        }
+    }
+
+    [Fact]
     public async Task A_thin_client_refuses_an_upgrade_because_it_would_not_act()
     {
         var refusal = await Assert.ThrowsAsync<ConfigurationException>(() => _cluster.StartThinClientAsync(BarUpgrades.All));
@@ -62,6 +83,11 @@ public sealed class UpgradeRollOutTests : IAsyncLifetime, IAsyncDisposable
         var app = await _cluster.StartClientAsync(all => upgrades(all.AddEntity<TBar>("bars", OnRole, shards: 2)), Role);
         await MixedCluster.UpAsync(app);
         return app;
+    }
+
+    private sealed class BarWithBothHandlers(Knobs knobs) : NewBar(knobs), IHandles<SpendV1, Tab>
+    {
+        public Tab Handle(SpendV1 request) => Handle(new Spend(100L * request.Euros));
     }
 
     private sealed class Guest(EntityRef bar)

@@ -85,10 +85,15 @@ public sealed class UpgradeTests : NotebookTest
         Assert.Equal(Tab.Of(1, 2), await Book().Ask(new Spend(200), "old first"));
         Assert.Equal(Tab.Of(1, 2, 3), await Book().Ask(new SpendV1(3), "new first"));
         await RequireReuseAsync(new SpendV1(4), "new first");
-        await RequireReuseAsync(new Spend(100), "before");      // that receipt has only the hash of the old type
+        await RequireReuseAsync(new Spend(400), "old first");
+        await RequireReuseAsync(new SpendV1(4), "before");
+        await RequireReuseAsync(Order.Look, "before");
+        Assert.Equal(Tab.Of(1), await Book().Ask(new Spend(100), "before"));
 
         await StartAsync<OldBar>();
         Assert.Equal(Tab.Of(1, 2), await Book().Ask(new SpendV1(2), "old first"));
+        Assert.Equal(Tab.Of(1, 2, 3), await Book().Ask(new SpendV1(3), "new first"));
+        await RequireReuseAsync(new SpendV1(4), "old first");
         Assert.Equal(Tab.Of(1, 2, 3), await Book().Ask(Order.Look));
 
         async Task RequireReuseAsync(IRequest<Tab> request, string token)

@@ -45,6 +45,7 @@ internal sealed record EntityRequest : EntityMessage
         Context = 8,
         SecondAlias = 9,
         First = 10,
+        FormerType = 11,
     }
 
     public RequestId Id { get; set; }
@@ -63,6 +64,9 @@ internal sealed record EntityRequest : EntityMessage
 
     /// <summary>With a token of the caller, <see cref="RequestFingerprint.Canonical"/>. Only the caller knows all its members.</summary>
     public long? CanonicalFingerprint { get; set; }
+
+    /// <summary>With a token of the caller, <see cref="RequestLineage.FormerTypesOf"/>. The entity's node may lack the upgrades.</summary>
+    public List<long>? FormerTypes { get; set; }
 
     /// <summary>True for a repetition, and with a token of the caller. Even a read or a refusal is stored then.</summary>
     public bool NeedsReceipt { get; set; }
@@ -92,6 +96,7 @@ internal sealed record EntityRequest : EntityMessage
                 case Field.SecondAlias: request.SecondAlias = RequestId.Decode(field.Bytes()); break;
                 case Field.First: request.First = FirstAsk.Decode(field.Bytes()); break;
                 case Field.CanonicalFingerprint: request.CanonicalFingerprint = field.Int64(); break;
+                case Field.FormerType: (request.FormerTypes ??= []).Add(field.Int64()); break;
                 case Field.Context: request.Context = CallerContext.Parse(field.Text()); break;
                 case Field.Caller: (request.Callers ??= []).Add(field.Text()); break;
             }
@@ -117,6 +122,8 @@ internal sealed record EntityRequest : EntityMessage
             fields.Bytes((int)Field.First, first.Encode());
         if (CanonicalFingerprint is { } canonical)
             fields.Int64((int)Field.CanonicalFingerprint, canonical);
+        foreach (var former in CollectionsMarshal.AsSpan(FormerTypes))
+            fields.Int64((int)Field.FormerType, former);
         if (Context.Json.Length > 0)
             fields.Text((int)Field.Context, Context.Json);
         foreach (var caller in CollectionsMarshal.AsSpan(Callers))
@@ -170,6 +177,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         IsErased = Receipts.ErasedField,
         Erasure = 12,
         ContextFingerprint = 13,
+        Lineage = 14,
     }
 
     public AnswerKind Kind { get; set; }
@@ -191,6 +199,9 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
 
     /// <summary>With a token, <see cref="RequestFingerprint.OfContext"/>. A receipt without it answers each context.</summary>
     public long? ContextFingerprint { get; set; }
+
+    /// <summary>With a token of the caller. The receipts of 0.5.0 lack it.</summary>
+    public RequestLineage? Lineage { get; set; }
 
     /// <summary>For a receipt with an alias, the id of the request that has stored it.</summary>
     public RequestId? StoredBy { get; set; }
@@ -233,6 +244,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
                 case Field.StoredBy: answer.StoredBy = RequestId.Decode(field.Bytes()); break;
                 case Field.CanonicalFingerprint: answer.CanonicalFingerprint = field.Int64(); break;
                 case Field.ContextFingerprint: answer.ContextFingerprint = field.Int64(); break;
+                case Field.Lineage: answer.Lineage = RequestLineage.Decode(field.Bytes()); break;
                 case Field.HasAsked: answer.HasAsked = field.Bool(); break;
                 case Field.IsErased: answer.IsErased = field.Bool(); break;
                 case Field.Erasure: answer.Erasure = field.Int64(); break;
@@ -267,6 +279,8 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
             fields.Int64((int)Field.CanonicalFingerprint, canonical);
         if (ContextFingerprint is { } context)
             fields.Int64((int)Field.ContextFingerprint, context);
+        if (Lineage is { } lineage)
+            fields.Bytes((int)Field.Lineage, lineage.Encode());
         return bytes.Memory;
     }
 

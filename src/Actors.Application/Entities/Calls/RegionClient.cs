@@ -186,6 +186,7 @@ internal sealed class RegionClient(
             first.Alias = null;
             first.NeedsReceipt = true;
             first.CanonicalFingerprint = codec.CanonicalFingerprintOf(request);
+            first.FormerTypes = RequestLineage.FormerTypesOf(request.GetType(), upgrades);
         }
 
         var call = new EntityCall<TReply>(calls, check, _entity, request, codec)

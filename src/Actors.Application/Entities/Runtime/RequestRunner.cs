@@ -67,7 +67,8 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
         ActivityContext.TryParse(traceParent, traceState: null, isRemote: true, out var span) ? new StoredTrace(span) : default;
 
     /// <summary>Null when the request has not run before.</summary>
-    private EntityAnswer? FirstAnswer(EntityRequest call, long? canonical, long? canonicalAsSent, ReceiptLookup lookup)
+    private EntityAnswer? FirstAnswer(
+        EntityRequest call, long? canonical, long? canonicalAsSent, RequestLineage? lineage, ReceiptLookup lookup)
     {
         const string TooOld = "the call is older than its receipt would be, so it may have counted: check the caller's clock";
         if (lookup.Answer.IsEmpty)
@@ -79,7 +80,8 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
             return EntityAnswer.Of(Outcome.TokenReused, EntityAnswer.TokenReuse);
         var hasSameBytes = first.Fingerprint == RequestFingerprint.OfPayload(call);
         var hasSameValues = first.CanonicalFingerprint is { } stored && (stored == canonical || stored == canonicalAsSent);
-        return hasSameBytes || hasSameValues ? first : EntityAnswer.Of(Outcome.TokenReused, EntityAnswer.TokenReuse);
+        var isOtherVersion = lineage?.IsOtherVersionOf(first.Lineage) is true;
+        return hasSameBytes || hasSameValues || isOtherVersion ? first : EntityAnswer.Of(Outcome.TokenReused, EntityAnswer.TokenReuse);
     }
 
     // An erasure cannot find the receipts of calls, so they keep their answers until they expire or are purged.
@@ -119,12 +121,13 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
         var canonicalAsSent = CanonicalFingerprintOf(sent, call);
         var isUpgraded = canonicalAsSent is not null && !ReferenceEquals(sent, request);
         var canonical = isUpgraded ? entity.Host.Messages.CanonicalFingerprintOf(request) : canonicalAsSent;
+        var lineage = canonicalAsSent is null ? null : RequestLineage.Of(sent, request, call!.FormerTypes, entity.Host.Upgrades);
         if (call is not null && MayHaveReceipt(call))
         {
             var lookup = await entity.Journal.FindReceiptAsync(entity.Address.PersistenceId, call.Id).ConfigureAwait(false);
             if (!entity.Confirm(lookup.Version))
                 return null;
-            if (FirstAnswer(call, canonical, canonicalAsSent, lookup) is { } first)
+            if (FirstAnswer(call, canonical, canonicalAsSent, lineage, lookup) is { } first)
                 return first;
         }
 
@@ -153,6 +156,7 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
             return decision.Answer;
         decision.Changes.Commit.Trace = meter.Next;
         decision.Answer.CanonicalFingerprint = canonical;
+        decision.Answer.Lineage = lineage;
         if (call?.Alias is not null)
         {
             decision.Changes.Commit.Alias = call.Alias;

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Reflection;
 using Actors.Broadcast;
+using Actors.Contracts;
 using Actors.Delivery;
 using Actors.EntityRuntime;
 using Actors.Hosting;
@@ -128,6 +129,8 @@ public sealed class ActorsBuilder
 
     internal NamedTypeOptions Names { get; } = new() { Strict = true };
 
+    internal DataNames DataNames { get; } = new();
+
     internal Upgrades Upgrades { get; } = new();
 
     internal List<Action<ReplicationOptions, IServiceProvider>> NodeSteps { get; } = [];
@@ -149,11 +152,14 @@ public sealed class ActorsBuilder
     /// <param name="name">The name of the shard region.</param>
     /// <param name="options">Akka's options, such as <c>RememberEntities</c>.</param>
     /// <param name="shards">About ten for each node that the cluster will have. To change it, stop all nodes, or the new ones end.</param>
+    /// <param name="formerName">After a rename, the name under which the data is stored. The cluster and its tools keep that one.</param>
     /// <exception cref="ConfigurationException">The class or the name is added twice.</exception>
-    public ActorsBuilder AddEntity<TEntity>(string name, ShardOptions? options = null, int shards = 50) where TEntity : class
+    public ActorsBuilder AddEntity<TEntity>(string name, ShardOptions? options = null, int shards = 50, string? formerName = null)
+        where TEntity : class
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentOutOfRangeException.ThrowIfLessThan(shards, 1);
+        name = DataNames.Add(NameSet.Entity, name, formerName);
         if (Entities.ContainsValue(name) || !Entities.TryAdd(typeof(TEntity), name))
             throw new ConfigurationException($"the entity '{name}' appears twice: give each entity its own class and its own name");
         if (EntityClass.Find(typeof(TEntity)) is { } durable)
@@ -171,10 +177,12 @@ public sealed class ActorsBuilder
     /// <summary>Adds publish and subscribe between all nodes and clients. The services then have <see cref="Topic{TMessage}"/>.</summary>
     /// <param name="name">The name of its broadcast group. The nodes and the clients all need this call.</param>
     /// <param name="spec">Null for a uniform total order, with which a listener continues at another node without a gap.</param>
+    /// <param name="formerName">After a rename, the name under which the data is stored. The cluster and its tools keep that one.</param>
     /// <exception cref="ConfigurationException">The type or the name is added twice.</exception>
-    public ActorsBuilder AddTopic<TMessage>(string name, BroadcastSpec? spec = null) where TMessage : class
+    public ActorsBuilder AddTopic<TMessage>(string name, BroadcastSpec? spec = null, string? formerName = null) where TMessage : class
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        name = DataNames.Add(NameSet.Topic, name, formerName);
         var topic = new TopicFeature(name, typeof(TMessage), Topics.Values);
         if (Topics.Values.Any(other => other.Messages == typeof(TMessage)) || !Topics.TryAdd(name, topic))
             throw new ConfigurationException($"the topic '{name}' appears twice: give each topic its own type and its own name");
@@ -190,12 +198,15 @@ public sealed class ActorsBuilder
     /// <param name="name">The name of the projection, and of the group of a state machine.</param>
     /// <param name="source">Null for all events.</param>
     /// <param name="settings">Null for the defaults.</param>
-    public ActorsBuilder AddProjection<TProjection>(string name, Source? source = null, ProjectionSettings? settings = null)
+    /// <param name="formerName">After a rename, the name under which the data is stored. The cluster and its tools keep that one.</param>
+    public ActorsBuilder AddProjection<TProjection>(
+        string name, Source? source = null, ProjectionSettings? settings = null, string? formerName = null)
         where TProjection : class, IProjection
     {
         if (UnionPatterns.WhyNeverMatched(typeof(TProjection)) is { } mistake)
             throw new ConfigurationException($"the projection '{name}': {mistake}");
-        Features.Add(_ => new ProjectionFeature<TProjection>(name, source ?? Source.All, settings));
+        var stored = DataNames.Add(NameSet.Projection, name, formerName);
+        Features.Add(_ => new ProjectionFeature<TProjection>(stored, source ?? Source.All, settings) { NameInCode = name });
         return AddNamedTypes(typeof(TProjection).Assembly);
     }
 
@@ -203,9 +214,11 @@ public sealed class ActorsBuilder
     /// <typeparam name="TMachine">Its constructor may ask for services.</typeparam>
     /// <param name="name">The name of the group.</param>
     /// <param name="with">Changes the group's settings.</param>
-    public ActorsBuilder AddGroup<TMachine>(string name, Func<GroupSettings, GroupSettings>? with = null)
+    /// <param name="formerName">After a rename, the name under which the data is stored. The cluster and its tools keep that one.</param>
+    public ActorsBuilder AddGroup<TMachine>(string name, Func<GroupSettings, GroupSettings>? with = null, string? formerName = null)
         where TMachine : class, IStateMachine
     {
+        name = DataNames.Add(NameSet.Group, name, formerName);
         NodeSteps.Add((node, services) => HostedMachines<TMachine>.Instance.AddGroup(node, services, name, with));
         return this;
     }
@@ -214,10 +227,22 @@ public sealed class ActorsBuilder
     /// <typeparam name="TMachine">Its constructor may ask for services.</typeparam>
     /// <param name="name">The name of the keyspace.</param>
     /// <param name="with">Changes the keyspace's settings.</param>
-    public ActorsBuilder AddKeyspace<TMachine>(string name, Func<KeyspaceSettings, KeyspaceSettings>? with = null)
+    /// <param name="formerName">After a rename, the name under which the data is stored. The cluster and its tools keep that one.</param>
+    public ActorsBuilder AddKeyspace<TMachine>(
+        string name, Func<KeyspaceSettings, KeyspaceSettings>? with = null, string? formerName = null)
         where TMachine : class, IStateMachine
     {
+        name = DataNames.Add(NameSet.Keyspace, name, formerName);
         NodeSteps.Add((node, services) => HostedMachines<TMachine>.Instance.AddKeyspace(node, services, name, with));
+        return this;
+    }
+
+    /// <summary>Says that a name has left the program, and that no new one replaces it. It deletes no data.</summary>
+    /// <param name="name">That of an entity, group, keyspace, projection or topic, or a format of persistence ids.</param>
+    public ActorsBuilder DeclareRemoved(string name)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        DataNames.Removed.Add(name);
         return this;
     }
 

@@ -17,7 +17,7 @@ internal sealed class CompiledMethod(MethodBase method)
     /// <summary>Those of types and methods: defined here, elsewhere, or generic.</summary>
     private static readonly byte[] Tables = [0x01, 0x02, 0x06, 0x0A, 0x1B, 0x2B];
 
-    private readonly byte[] _code = method.GetMethodBody()?.GetILAsByteArray() ?? [];
+    private readonly byte[] _code = TryReadBody(method)?.GetILAsByteArray() ?? [];
 
     /// <summary>The methods and constructors of a class, and of its base classes in the application.</summary>
     public static IEnumerable<CompiledMethod> AllOf(Type owner)
@@ -66,6 +66,18 @@ internal sealed class CompiledMethod(MethodBase method)
         var at = place - InstructionBytes;
         var isText = at >= 0 && _code[at] == OpCodes.Ldstr.Value && _code[place - 1] == Texts;
         return isText ? method.Module.ResolveString(TokenAt(at)) : null;
+    }
+
+    private static MethodBody? TryReadBody(MethodBase method)
+    {
+        try
+        {
+            return method.GetMethodBody();
+        }
+        catch (Exception e) when (e is IOException or TypeLoadException)
+        {
+            return null;        // a local has a type from an assembly that is not deployed
+        }
     }
 
     private static bool IsOfApplication(Type type) =>

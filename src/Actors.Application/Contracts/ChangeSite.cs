@@ -11,14 +11,22 @@ internal sealed record ChangeSite(Type Owner, string Name, int Earlier = 0)
 
     public IEnumerable<string> Marks => MarksOf(Owner).Where(name => name == Name);
 
-    public string Advice =>
-        $"mark {KeyedGroup.TextOf(Owner)} with {(Marks.Any() ? "a further " : "")}[ContractChange({Quoted(Name)})] if the change is meant";
+    public bool GivesUp => Owner.GetCustomAttributes<ContractChangeAttribute>().Any(change => change.GivesUp == Name);
 
-    public static IEnumerable<string> MarksOf(Type? type) =>
-        (type?.GetCustomAttributes<ContractChangeAttribute>() ?? []).SelectMany(change => change.Names).Order(StringComparer.Ordinal);
+    public string Advice => $"mark {KeyedGroup.TextOf(Owner)} with {Further}[ContractChange({Quoted(Name)})]";
+
+    public string AdviceToGiveUp =>
+        $"lose what is stored for {Name}, with {Further}[ContractChange(GivesUp = {Quoted(Name)})] on {KeyedGroup.TextOf(Owner)}";
+
+    private string Further => Earlier > 0 ? "a further " : "";
+
+    public static IEnumerable<string> MarksOf(Type? type) => (type?.GetCustomAttributes<ContractChangeAttribute>() ?? [])
+        .SelectMany(change => change.Names.Append(change.GivesUp)).OfType<string>().Order(StringComparer.Ordinal);
 
     /// <summary>A literal of C#.</summary>
     public static string Quoted(string name) => $"\"{name.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"";
 
     public ChangeSite After(Schema kept) => this with { Earlier = kept.Meant.Count(name => name == Name) };
+
+    public override string ToString() => $"'{Name}' of {KeyedGroup.TextOf(Owner)}";
 }

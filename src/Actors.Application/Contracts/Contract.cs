@@ -7,6 +7,9 @@ namespace Actors.Contracts;
 /// <summary>The JSON shape of a name in this program.</summary>
 internal sealed class Contract
 {
+    /// <summary>The examples have a row with a name of their own, because a node of 0.5.0 would compare with their text.</summary>
+    public const string ExamplesSuffix = "#examples";
+
     /// <summary>A row of the metadata group must fit one command, with its names.</summary>
     private const int MaxBytes = 64 << 10;
 
@@ -23,6 +26,12 @@ internal sealed class Contract
         if (Encoding.UTF8.GetByteCount(SchemaText.Write(Root)) > MaxBytes)
             Root = Root with { Schema = new Schema(Schema.TooLarge) };
         Text = SchemaText.Write(Root);
+        if (!Root.Schema.IsCompared)
+            return;
+        Reader = new ExampleReader(shapes!, type);
+        new ExampleRecorder(Reader).Record(Root);
+        var withExamples = SchemaText.Write(Root, withExamples: true);
+        TextWithExamples = Encoding.UTF8.GetByteCount(withExamples) > MaxBytes ? null : withExamples;
     }
 
     public string Name => Root.Name;
@@ -30,6 +39,12 @@ internal sealed class Contract
     public SchemaPart Root { get; }
 
     public string Text { get; }
+
+    /// <summary>Null when nothing is compared, or the text would be too long.</summary>
+    public string? TextWithExamples { get; }
+
+    /// <summary>Null when nothing is compared.</summary>
+    public ExampleReader? Reader { get; }
 
     /// <summary>Where a change of the whole value is marked as meant.</summary>
     public ChangeSite Site { get; }
@@ -46,16 +61,19 @@ internal sealed class Contract
     {
         const int shown = 20;
         var byName = kept.ToLookup(each => each.Name);
-        var dropped = byName.Select(same => same.Key).Except(own.Select(contract => contract.Name)).ToList();
         var changes =
             from contract in own
-            let versions = byName[contract.Name]
-            from change in versions.Any() ? contract.ConflictsWith(versions, isReader) : contract.Hides(dropped)
+            from change in contract.ConflictsWith(byName[contract.Name], byName[contract.Name + ExamplesSuffix], isReader)
             select $"the contract '{contract.Name}' has changed: {change}";
         var lines = changes.Distinct().ToList();
         var rest = lines.Count > shown ? $"; and {lines.Count - shown} more" : "";
         return lines.Count == 0 ? null : string.Join("; ", lines.Take(shown)) + rest;
     }
+
+    /// <summary>The schema, and its examples.</summary>
+    public IEnumerable<KeptContract> RowsFor(string application) => TextWithExamples is null
+        ? [KeptFor(application)]
+        : [KeptFor(application), new KeptContract(application, Name + ExamplesSuffix, TextWithExamples)];
 
     public KeptContract KeptFor(string application)
     {
@@ -75,20 +93,19 @@ internal sealed class Contract
         }
     }
 
-    private IEnumerable<string> ConflictsWith(IEnumerable<KeptContract> versions, bool isReader)
+    private List<string> ConflictsWith(IEnumerable<KeptContract> versions, IEnumerable<KeptContract> examples, bool isReader)
     {
         var shapes = versions.Where(each => each.StoredIn is StoredIn.None).Select(each => each.Shape).ToList();
         var isOnlyReplayed = IsReplayed && versions.All(each => each.StoredIn is StoredIn.None);
-        return isOnlyReplayed || shapes.Contains(Text)
-            ? []
-            : shapes.SelectMany(shape => ContractComparison.Conflicts(this, SchemaText.Read(shape)[0], isReader));
-    }
+        var hasServed = shapes.Contains(Text) && (isReader || examples.Any(each => each.Shape == TextWithExamples));
+        if (isOnlyReplayed || hasServed)
+            return [];
+        var byShape = examples.Select(each => SchemaText.Read(each.Shape)[0]).ToLookup(root => SchemaText.Write(root));
+        if (shapes.Contains(Text) && !byShape.Contains(Text))
+            return [];
+        List<SchemaPart> kept = [.. shapes.SelectMany(shape => byShape[shape].DefaultIfEmpty(SchemaText.Read(shape)[0]))];
 
-    // A list and a set with one name are two collections, so a collection of another kind begins empty.
-    private IEnumerable<string> Hides(IEnumerable<string> dropped) =>
-        from name in Name.Split('/') is [_, _, _, _] && !Site.IsMeant ? dropped : []
-        let own = Name.Split('/')
-        let old = name.Split('/')
-        where old.Length == own.Length && old[0] == own[0] && old[1] != own[1] && old[2] == own[2]
-        select $"'{Site.Name}' was a {old[1]}, and a {own[1]} does not have its items: keep the {old[1]}, or {Site.Advice}";
+        // A schema that has served fits the others. Only what its examples show may have changed.
+        return ContractComparison.Run(this, kept, counted: shapes.Contains(Text) ? [.. byShape[Text]] : kept, isReader);
+    }
 }

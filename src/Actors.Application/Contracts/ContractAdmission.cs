@@ -6,14 +6,19 @@ using Actors.Replication.Operations;
 namespace Actors.Contracts;
 
 /// <summary>Compares the contracts of a starting process with those of its application in the cluster, and records them.</summary>
-internal sealed class ContractAdmission(ClusterNode node, string application, IReadOnlyList<Contract> own, ContractGate gate)
+internal sealed class ContractAdmission(
+    ClusterNode node, string application, IReadOnlyList<Contract> own, NameSet names, ContractGate gate)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
-    private readonly List<KeptContract> _wanted = [.. own.Select(contract => contract.KeptFor(application))];
+    private readonly List<KeptContract> _wanted =
+        [.. names.KeptFor(application), .. own.SelectMany(contract => contract.RowsFor(application))];
 
     /// <summary>See <see cref="ContractRows.LastChangeIn"/>. It is set before the gate opens.</summary>
     public long RecordedAt { get; private set; }
+
+    /// <summary>Finds the names with data in a cluster that has recorded none.</summary>
+    public required Func<RootCopy, Task<List<SchemaPart>>> FindUnrecorded { get; init; }
 
     /// <summary>True for store formats 3 to 5. Their cluster has no contracts, and no metadata group until all nodes are up.</summary>
     private bool PredatesContracts => node.Root?.Local is { } local && local.Copy.Cluster == ClusterRecord.First
@@ -51,6 +56,15 @@ internal sealed class ContractAdmission(ClusterNode node, string application, IR
         return Admit(node.Metadata);
     }
 
+    // The journal may be that of another program if this one lacks a type of its events. A restore may wait for this process.
+    private bool LacksNames(RootCopy copy, List<KeptContract> kept)
+    {
+        var isRestoring = RestoreRecord.In(copy, RestoreRecord.First) is { Phase: not RestorePhase.Done };
+        var events = kept.Where(each => each.StoredIn is StoredIn.Events).Select(each => each.Name).ToList();
+        var isOwnJournal = events.Count > 0 && events.TrueForAll(name => own.Any(contract => contract.Name == name));
+        return isOwnJournal && !isRestoring && !kept.Exists(each => each.Name.StartsWith(NameSet.Prefix, StringComparison.Ordinal));
+    }
+
     private string? Admit(RootCopy copy)
     {
         RecordedAt = ContractRows.LastChangeIn(copy);
@@ -71,6 +85,10 @@ internal sealed class ContractAdmission(ClusterNode node, string application, IR
                     return new Verdict();
                 if (Contract.WhyMisread(own, KeptIn(copy, application)) is { } refusal)
                     return new Verdict(Refusal: refusal);
+                List<KeptContract> kept = [.. KeptIn(copy, application)];
+                var found = LacksNames(copy, kept) ? await FindUnrecorded(copy).ConfigureAwait(false) : null;
+                if (names.WhyOrphaned(kept, copy, node.Id, found) is { } orphans)
+                    return new Verdict(Refusal: orphans);
                 if (ContractRows.MissingIn(copy, _wanted) is not [_, ..] rows)
                     return new Verdict(Recorded: copy);
                 await table.TryWriteAsync(copy, rows).ConfigureAwait(false);

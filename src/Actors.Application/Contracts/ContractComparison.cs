@@ -1,4 +1,6 @@
+using System.Globalization;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Actors.Hosting;
 
 namespace Actors.Contracts;
@@ -6,8 +8,6 @@ namespace Actors.Contracts;
 /// <summary>Finds the changes by which a contract of this program would misread the JSON of a kept one. Each one names its fix.</summary>
 internal sealed class ContractComparison
 {
-    private const string KeyFix = "a key is found by its bytes, so keep its type, and move the items to a collection with a new name";
-
     /// <summary>Each kind, with the next kinds that read all its values exactly.</summary>
     private static readonly Dictionary<string, string[]> Wider = new()
     {
@@ -26,22 +26,40 @@ internal sealed class ContractComparison
 
     private readonly bool _isKey;
     private readonly bool _isReader;
-    private readonly HashSet<(Schema Kept, Schema Own)> _comparedSubtypes = [];
-    private readonly List<string> _conflicts = [];
-    private Scope _scope = new();
+    private readonly List<Schema> _history;
+    private readonly Conflicts _conflicts;
+    private readonly ExampleComparison? _examples;
+    private readonly HashSet<(Schema Kept, Schema Own, string Branch)> _compared = [];
+    private readonly List<(ChangeSite Site, string Branch)> _lacked = [];
+    private readonly List<(ChangeSite Site, string Branch)> _added = [];
 
-    private ContractComparison(bool isKey, bool isReader)
+    /// <summary>The subtypes and cases on the way to the present place.</summary>
+    private string _branch = "";
+
+    private ContractComparison(Contract own, List<SchemaPart> versions, bool isReader)
     {
-        _isKey = isKey;
+        _isKey = own.IsKey;
         _isReader = isReader;
+        _history = [.. versions.SelectMany(version => version.Schema.Within())];
+        _conflicts = new Conflicts(own, _history);
+        _examples = own.Reader is null || isReader ? null : new ExampleComparison(own.Reader, _conflicts, own.IsKey);
     }
 
-    /// <param name="isReader">True allows a narrower number too.</param>
-    public static List<string> Conflicts(Contract own, SchemaPart kept, bool isReader = false)
+    /// <param name="versions">Oldest first.</param>
+    /// <param name="counted">The versions whose conflicts refuse the release.</param>
+    /// <param name="isReader">True for a thin client. It may have a narrower number, and reads no examples.</param>
+    public static List<string> Run(Contract own, List<SchemaPart> versions, List<SchemaPart> counted, bool isReader)
     {
-        var comparison = new ContractComparison(own.IsKey, isReader);
-        comparison.CompareValue(kept, own.Root, own.Site.After(kept.Schema));
-        return comparison._conflicts;
+        var comparison = new ContractComparison(own, versions, isReader);
+        List<string> lines = [];
+        foreach (var kept in versions)
+        {
+            comparison._conflicts.MayRunBeside = !isReader && kept == versions[^1];
+            comparison.CompareVersion(kept, own);
+            lines.AddRange(counted.Contains(kept) ? comparison._conflicts.Lines : []);
+        }
+
+        return lines;
     }
 
     private static bool Widens(string from, string to) => from == to || Wider.GetValueOrDefault(from, []).Any(next => Widens(next, to));
@@ -54,6 +72,9 @@ internal sealed class ContractComparison
 
     private static ChangeSite SiteOf(SchemaPart part, Schema kept, Schema own) => new ChangeSite(own.Type!, part.Name).After(kept);
 
+    private static IEnumerable<(SchemaPart Kept, SchemaPart Own)> Shared(Schema kept, Schema own) =>
+        kept.Parts.Join(own.Parts, part => part.Name, part => part.Name, (a, b) => (a, b));
+
     private static bool IsMember(SchemaPart part) => part.Schema.Kind is not Schema.Subtypes;
 
     /// <summary>It names the new part only when there is no choice, because a wrong guess would swap two members.</summary>
@@ -65,9 +86,9 @@ internal sealed class ContractComparison
         if (fitting.Count == 0)
             return $"keep {lacked.Name}";
         if (own.Kind is Schema.TextEnum)
-            return $"if it is renamed, write [JsonStringEnumMemberName({name})] before {only?.Name ?? "its new name"}";
+            return $"if it is only renamed, write [JsonStringEnumMemberName({name})] before {only?.Name ?? "its new name"}";
         if (own.Kind is Schema.Subtypes)
-            return $"if it is renamed, write [JsonDerivedType(typeof({only?.Schema.Type?.Name ?? "ItsType"}), {name})]";
+            return $"if it is only renamed, write [JsonDerivedType(typeof({only?.Schema.Type?.Name ?? "ItsType"}), {name})]";
 
         // On the parameter of a record, an attribute needs its target.
         var member = fitting[0].Property!.AttributeProvider as MemberInfo;
@@ -75,47 +96,59 @@ internal sealed class ContractComparison
         var target = member is PropertyInfo && parameters.Any(parameter => parameter.Name == member.Name) ? "property: " : "";
         var owner = member?.DeclaringType is { } declaring && declaring != own.Type ? $"{declaring.Name}." : "";
         var place = only is null ? $"the new name of {lacked.Name}" : $"{owner}{member?.Name ?? only.Name}";
-        return $"if it is renamed, write [{target}JsonPropertyName({name})] before {place}";
+        return $"if it is only renamed, write [{target}JsonPropertyName({name})] before {place}";
     }
 
-    private void Refuse(ChangeSite site, string change, string fix)
+    private void CompareVersion(SchemaPart kept, Contract own)
     {
-        if (_isKey)
-            _conflicts.Add($"{change}: {KeyFix}");
-        else if (!site.IsMeant)
-            _conflicts.Add($"{change}: {fix}, or {site.Advice}");
-    }
+        _conflicts.Lines.Clear();
+        _compared.Clear();
+        _lacked.Clear();
+        _added.Clear();
+        Compare(owner: null, kept, own.Root, own.Site.After(kept.Schema));
 
-    // A member that has moved into another object, or out of it, is lost like a renamed one.
-    private void CompareValue(SchemaPart kept, SchemaPart own, ChangeSite site)
-    {
-        var outer = _scope;
-        _scope = new Scope();
-        Compare(kept, own, site);
-        foreach (var lacked in _scope.Lacked)
+        // A member that has moved into another object is lost like a renamed one. But no value has two subtypes.
+        foreach (var (lacked, branch) in _lacked)
         {
-            if (_scope.Added.Find(added => added.Name == lacked.Name) is { } moved)
-                Refuse(lacked, $"{lacked.Name} has moved from {NameOf(lacked.Owner)} to {NameOf(moved.Owner)}", "move it back");
+            var near = _added.Where(each => each.Branch.StartsWith(branch, StringComparison.Ordinal)
+                || branch.StartsWith(each.Branch, StringComparison.Ordinal)).Select(each => each.Site).ToList();
+            if (near.Find(added => added.Name == lacked.Name) is { } moved)
+                _conflicts.AddLoss(lacked, $"{lacked.Name} has moved from {NameOf(lacked.Owner)} to {NameOf(moved.Owner)}", "move it back");
+            else if (near.Count > 0 && !_isReader)
+                _conflicts.AddLoss(lacked, $"the stored {lacked} is gone, and may have become {near[0]}", "if so, move it back");
         }
-
-        _scope = outer;
     }
 
-    private void Compare(SchemaPart kept, SchemaPart own, ChangeSite site)
+    /// <returns>False when the kinds differ, here or in a collection.</returns>
+    private bool Compare(Schema? owner, SchemaPart kept, SchemaPart own, ChangeSite site)
     {
-        var isSkipped = site.IsMeant || !kept.Schema.IsCompared || !own.Schema.IsCompared;
-        if (isSkipped && !_isKey)
-            return;
+        var isCompared = _isKey || (kept.Schema.IsCompared && own.Schema.IsCompared);
+        if (!isCompared || _conflicts.IsGivenUp(site))
+            return false;
+        var change = $"{site} was stored as {KindOf(kept)}, and is {KindOf(own)} now";
         if (!Reads(own, kept))
         {
-            var change = $"'{site.Name}' of {NameOf(site.Owner)} was stored as {KindOf(kept)}, and is {KindOf(own)} now";
-            Refuse(site, change, $"let it be {KindOf(kept)} again, and give the new kind a new name");
-            return;
+            _conflicts.AddLoss(site, change, $"let it be {KindOf(kept)} again, and give the new kind a new name");
+            return false;
         }
 
-        var compared = own.Schema.Kind is Schema.Subtypes or Schema.Union ? _comparedSubtypes : _scope.Compared;
-        if (!compared.Add((kept.Schema, own.Schema)))
-            return;
+        var hasSameKind = KindOf(kept) == KindOf(own);
+        if (!hasSameKind)
+            _conflicts.AddWidening(site, change);
+        if (!CompareParts(kept, own, site) || !hasSameKind)
+            return false;
+        _examples?.CompareShared(owner, kept, own, site);
+        return true;
+    }
+
+    private bool CompareParts(SchemaPart kept, SchemaPart own, ChangeSite site)
+    {
+        // A collection or tuple cannot have a mark, so it is compared for each member that has it.
+        var isTuple = own.Schema.Type?.IsAssignableTo(typeof(ITuple)) is true && own.Schema.Kind is Schema.Object;
+        var branch = own.Schema.Kind is Schema.Subtypes or Schema.Union ? "" : _branch;
+        var place = own.Schema.Type is null || isTuple ? $"{branch} {site}" : branch;
+        if (!_compared.Add((kept.Schema, own.Schema, place)))
+            return true;
         switch (own.Schema.Kind)
         {
             case Schema.Enum:
@@ -124,14 +157,20 @@ internal sealed class ContractComparison
             case Schema.Union:
                 CompareCases(kept.Schema, own.Schema);
                 break;
+            case Schema.Object when isTuple && Listed(kept.Schema.Parts) != Listed(own.Schema.Parts):
+                _conflicts.AddLoss(site, $"{site} has a tuple with other elements now, and JSON knows only their places", "keep the tuple");
+                return false;
+            case Schema.Object when isTuple:
+            case Schema.List or Schema.Set or Schema.Map:
+                List<bool> results = [.. Shared(kept.Schema, own.Schema).Select(pair => Compare(own.Schema, pair.Kept, pair.Own, site))];
+                return !results.Contains(false);
             case Schema.Object or Schema.Subtypes or Schema.TextEnum:
-                CompareNames(kept.Schema, own.Schema);
-                CompareShared(kept.Schema, own.Schema, part => SiteOf(part, kept.Schema, own.Schema));
-                break;
-            default:
-                CompareShared(kept.Schema, own.Schema, _ => site);
+                CompareNames(kept, own.Schema);
+                CompareShared(kept.Schema, own.Schema);
                 break;
         }
+
+        return true;
     }
 
     private bool Reads(SchemaPart own, SchemaPart kept)
@@ -141,15 +180,27 @@ internal sealed class ContractComparison
         return Widens(kept.Schema.Kind, own.Schema.Kind) && (own.IsNullable || !kept.IsNullable);
     }
 
-    private void CompareShared(Schema kept, Schema own, Func<SchemaPart, ChangeSite> siteOf)
+    private void CompareShared(Schema kept, Schema own)
     {
-        foreach (var (keptPart, ownPart) in kept.Parts.Join(own.Parts, part => part.Name, part => part.Name, (a, b) => (a, b)))
+        foreach (var (keptPart, ownPart) in Shared(kept, own))
         {
-            if (own.Kind is Schema.Subtypes)
-                CompareValue(keptPart, ownPart, siteOf(ownPart));
+            var site = SiteOf(ownPart, kept, own);
+            var isTaken = own.Parts.Exists(part => part.Code == keptPart.Code) || kept.Parts.Exists(part => part.Code == ownPart.Code);
+            if (keptPart.Example is not null && keptPart.Code != ownPart.Code && isTaken)
+                _conflicts.AddLoss(site, $"{site} was stored for {keptPart.Code}, and is read as {ownPart.Code} now", "give it back");
+            else if (own.Kind is Schema.Subtypes)
+                CompareBranch(own, keptPart, ownPart, site);
             else
-                Compare(keptPart, ownPart, siteOf(ownPart));
+                Compare(own, keptPart, ownPart, site);
         }
+    }
+
+    private void CompareBranch(Schema owner, SchemaPart kept, SchemaPart own, ChangeSite site)
+    {
+        var outer = _branch;
+        _branch += $"{own.Name}/";
+        Compare(owner, kept, own, site);
+        _branch = outer;
     }
 
     private void CompareCases(Schema kept, Schema own)
@@ -160,71 +211,94 @@ internal sealed class ContractComparison
         {
             var site = SiteOf(stored, kept, own);
             if (cases.SuccessorOf(stored) is { } successor)
-                CompareValue(stored, successor, site);
+                CompareBranch(own, stored, successor, site);
             else if (!_isReader)
-                Refuse(site, $"{type} lacks the stored case {stored.Name}, so its values cannot be read", $"keep {stored.Name}");
+                _conflicts.AddLoss(site, $"{type} lacks the stored case {stored.Name}, so it cannot be read", $"keep {stored.Name}");
             if (cases.RivalOf(stored) is var (rival, member))
-                Refuse(site, $"JSON may read the case {stored.Name} of {type} as {rival}, which has {member} now", "rename that member");
+                _conflicts.AddLoss(site, $"JSON may read the case {stored.Name} of {type} as {rival}, by its new {member}", "rename that");
         }
     }
 
     private void CompareNumbers(Schema kept, Schema own)
     {
+        var isFlags = own.Type!.IsDefined(typeof(FlagsAttribute));
+        var hasNewNumbers = !isFlags && own.Parts.Select(NumberOf).Except(kept.Parts.Select(NumberOf)).Any();
         foreach (var value in kept.Parts)
         {
-            var number = value.Schema.Kind;
-            var hasMoved = own.Parts.Exists(each => each.Name == value.Name && each.Schema.Kind != number);
-            var successor = own.Parts.Find(each => each.Schema.Kind == number && !HadNumber(each.Name, number));
-            if (!hasMoved && successor is null)
+            var number = NumberOf(value);
+            var namesake = own.Parts.Find(each => each.Name == value.Name);
+            var successor = own.Parts.Find(each => NumberOf(each) == number && !Has(kept, each));
+            var isCombination = isFlags && Int128.PopCount(number) > 1 && (namesake is null || (NumberOf(namesake) & number) == number);
+            var isKept = successor is null && (namesake is null || NumberOf(namesake) == number);
+            if (isCombination || isKept || (namesake is null && IsNewName(successor!)))
                 continue;
             var change = $"{NameOf(own.Type!)}.{value.Name} was stored as {number}, which is {successor?.Name ?? "no value"} now";
-            Refuse(SiteOf(value, kept, own), change, $"keep {value.Name} = {number}, and give each new value a number of its own");
+            var fix = $"keep {value.Name} = {number}, and give each new value a number of its own";
+            _conflicts.AddLoss(SiteOf(value, kept, own), change, fix);
         }
 
-        bool HadNumber(string name, string number) => kept.Parts.Exists(each => each.Name == name && each.Schema.Kind == number);
+        // With a new number in the same release, the value may as well have been inserted before a renamed one.
+        bool IsNewName(SchemaPart value) =>
+            !kept.Parts.Exists(each => each.Name == value.Name) && (!hasNewNumbers || _history.Exists(other => Has(other, value)));
+
+        static bool Has(Schema values, SchemaPart value) =>
+            values.Parts.Exists(each => each.Name == value.Name && each.Schema.Kind == value.Schema.Kind);
+
+        static Int128 NumberOf(SchemaPart value) => Int128.Parse(value.Schema.Kind, CultureInfo.InvariantCulture);
     }
 
-    private void CompareNames(Schema kept, Schema own)
+    private void CompareNames(SchemaPart keptPart, Schema own)
     {
+        var kept = keptPart.Schema;
         var type = NameOf(own.Type!);
         if (_isKey && own.Kind is Schema.Object && Listed(kept.Parts) != Listed(own.Parts))
         {
-            _conflicts.Add($"the key {type} had the members ({Listed(kept.Parts)}), and has ({Listed(own.Parts)}): {KeyFix}");
+            var change = $"the key {type} had the members ({Listed(kept.Parts)}), and has ({Listed(own.Parts)})";
+            _conflicts.AddLoss(new ChangeSite(own.Type!, type), change, fix: "");
             return;
         }
 
         foreach (var part in own.Parts.Where(IsNewlyRequired))
-            Refuse(SiteOf(part, kept, own), $"{type} requires {part.Name}, which stored values lack", "let JSON read it without that");
+            _conflicts.AddLoss(SiteOf(part, kept, own), $"{type} requires {part.Name}, which stored values lack", "give it a default");
 
         var added = own.Parts.ExceptBy(kept.Parts.Select(part => part.Name), part => part.Name).Where(IsMember).ToList();
-        foreach (var lacked in kept.Parts.ExceptBy(own.Parts.Select(part => part.Name), part => part.Name))
-        {
-            var site = SiteOf(lacked, kept, own);
-            if (!IsMember(lacked))
-                Refuse(site, $"{type} has lost its subtypes ({Listed(lacked.Schema.Parts)})", "keep each [JsonDerivedType]");
-            else if (added.Count > 0)
-                Refuse(site, $"{type} lacks the stored {lacked.Name}, and has the new {Listed(added)}", RenameFix(own, lacked, added));
-            else if (own.Kind is Schema.Object)
-                _scope.Lacked.Add(site);
-            else if (!_isReader)
-                Refuse(site, $"{type} lacks the stored {lacked.Name}, so its values cannot be read", $"keep {lacked.Name}");
-        }
+        var lacked = kept.Parts.ExceptBy(own.Parts.Select(part => part.Name), part => part.Name).ToList();
+        lacked.ForEach(part => CompareLacked(part, own, SiteOf(part, kept, own), added));
+        if (own.Kind is not Schema.Object)
+            return;
+        _added.AddRange(added.Select(part => (SiteOf(part, kept, own), _branch)));
+        _examples?.CompareWhole(kept, own);
+        var unknown = lacked.Select(part => part.Name).Concat(keptPart.Example?.Computed ?? []);
+        foreach (var name in unknown.Except(added.Select(part => part.Name)))
+            _examples?.CompareUnknown(own, name, new ChangeSite(own.Type!, name).After(kept));
 
-        if (own.Kind is Schema.Object)
-            _scope.Added.AddRange(added.Select(part => SiteOf(part, kept, own)));
+        // A refused rename needs no second line for its new name.
+        if (lacked.TrueForAll(part => _conflicts.IsGivenUp(SiteOf(part, kept, own))))
+            added.ForEach(part => _examples?.CompareAdded(keptPart, own, part, SiteOf(part, kept, own)));
 
         // A class that was not abstract has stored its own values without a discriminator.
         bool IsNewlyRequired(SchemaPart part) =>
-            part.IsRequired && !kept.Parts.Exists(other => other.Name == part.Name && (other.IsRequired || IsMember(part)));
+            part.IsRequired && !kept.Parts.Exists(other => other.Name == part.Name && (other.IsRequired || !MayBeLacking(other, part)));
+
+        static bool MayBeLacking(SchemaPart stored, SchemaPart part) =>
+            !IsMember(part) || (stored.Example ?? part.Example)?.MayBeLeftOut is true;
     }
 
-    /// <summary>The objects in a whole value, or in one of its subtypes.</summary>
-    private sealed class Scope
+    private void CompareLacked(SchemaPart lacked, Schema own, ChangeSite site, List<SchemaPart> added)
     {
-        public HashSet<(Schema Kept, Schema Own)> Compared { get; } = [];
-
-        public List<ChangeSite> Lacked { get; } = [];
-
-        public List<ChangeSite> Added { get; } = [];
+        var type = NameOf(own.Type!);
+        var lacks = $"{type} lacks the stored {lacked.Name}";
+        if (!IsMember(lacked))
+            _conflicts.AddLoss(site, $"{type} has lost its subtypes ({Listed(lacked.Schema.Parts)})", "keep each [JsonDerivedType]");
+        else if (added.Count > 0)
+            _conflicts.AddLoss(site, $"{lacks}, and has the new {Listed(added)}", RenameFix(own, lacked, added));
+        else if (own.Kind is Schema.Object && _examples?.Ignores(own, lacked) is true)
+            _conflicts.AddLoss(site, $"{type} still has {lacked.Code}, but JSON no longer reads it", "let JSON read it again");
+        else if (own.Kind is Schema.Object)
+            _lacked.Add((site, _branch));
+        else if (!_isReader)
+            _conflicts.AddLoss(site, $"{lacks}, so its values cannot be read", $"keep {lacked.Name}");
+        if (lacked.IsRequired && IsMember(lacked) && added.Count == 0 && _conflicts.MayRunBeside)
+            _conflicts.AddDoubt(site, $"{type} lacks {lacked.Name}, which old nodes require: first release it without 'required'");
     }
 }

@@ -1,5 +1,6 @@
 using Actors.Backups;
 using Actors.Clustering;
+using Actors.Contracts;
 using Microsoft.AspNetCore.Http;
 using static Actors.Hosting.Http.ApiContent;
 
@@ -32,7 +33,8 @@ internal static class ContractEndpoints
     private static Task ListAsync(ApiRequest request)
     {
         _ = new Query(request.Context);
-        var kept = ContractRows.In(RootOf(request)?.Local.Copy ?? RootCopy.Empty);
+        var kept = ContractRows.In(RootOf(request)?.Local.Copy ?? RootCopy.Empty)
+            .FindAll(each => !each.Name.EndsWith(Contract.ExamplesSuffix, StringComparison.Ordinal));
         return request.Context.AnswerAsync(new ContractList(
             kept.ConvertAll(each => new ListedContract(each.Application, each.Name, each.Version, each.Shape, each.NotCompared))));
     }
@@ -54,7 +56,12 @@ internal static class ContractEndpoints
 
         if (chosen.Select(each => each.Application).Distinct().ToList() is [_, _, ..] applications)
             throw new ProblemException(Problem.BadParameter("application", $"is missing: choose one of {string.Join(", ", applications)}"));
-        await table!.ChangeAsync(copy => chosen.Select(ContractRows.TombstoneOf).Where(row => !copy.Has(row)));
+        await table!.ChangeAsync(copy => chosen.Concat(ContractRows.In(copy).Where(IsExampleOfChosen))
+            .Select(ContractRows.TombstoneOf).Where(row => !copy.Has(row)));
         request.Context.Response.StatusCode = StatusCodes.Status204NoContent;
+
+        bool IsExampleOfChosen(KeptContract examples) => chosen.Exists(each =>
+            (examples.Application, examples.Name) == (each.Application, each.Name + Contract.ExamplesSuffix)
+            && SchemaText.Write(SchemaText.Read(examples.Shape)[0]) == each.Shape);
     }
 }

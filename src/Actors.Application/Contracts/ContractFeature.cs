@@ -1,6 +1,7 @@
 using Actors.Backups;
 using Actors.Clustering;
 using Actors.Hosting;
+using Actors.Persistence;
 using Actors.Replication;
 using Akka.Event;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -9,7 +10,9 @@ using Microsoft.Extensions.Hosting;
 namespace Actors.Contracts;
 
 /// <summary>Lets a release serve only if it reads the cluster's history right, and ends its process otherwise.</summary>
-internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLifetime? host) : NodeFeature, IComparesContracts
+/// <param name="hostName">The name of the host's application.</param>
+internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLifetime? host, string? hostName)
+    : NodeFeature, IComparesContracts
 {
     private static readonly TimeSpan StartInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
@@ -17,6 +20,7 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     private HostParts _parts = null!;
     private ILoggingAdapter _log = null!;
     private Lazy<List<Contract>> _own = null!;
+    private Lazy<NameSet> _names = null!;
     private StoredNames _stored = null!;
     private ContractAdmission? _admission;
     private volatile MisreadWatch? _watch;
@@ -27,12 +31,16 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
 
     public IReadOnlyList<Contract> Own => _own.Value;
 
+    public NameSet Names => _names.Value;
+
     /// <inheritdoc cref="ContractAdmission.RecordedAt"/>
     public long RecordedAt => _admission?.RecordedAt ?? 0;
 
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Store, Prepare), StartStep.In(NodeStage.Replication, Start)];
 
     public override IEnumerable<FeatureCheck> HealthChecks => [new("contracts", Check)];
+
+    private string Program => DeclaredNames.ProgramOf(hostName, _parts.Plan.Kind, _parts.System.Settings.Config);
 
     public override string? WhyShutOut(HostParts parts) => _refusal ?? (Gate.IsOpen ? null : ContractGate.WhyClosed);
 
@@ -41,8 +49,14 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     public bool MayCall(long recordedAt) =>
         Gate.IsOpen && _refusal is null && (!declared.IsThinClient || Volatile.Read(ref _comparedUpTo) >= recordedAt);
 
-    public string? WhyMisread(IReadOnlyList<KeptContract> kept) =>
-        Contract.WhyMisread(Own, kept.Where(contract => contract.Application == _parts.System.Name));
+    public string? WhyMisread(IReadOnlyList<KeptContract> kept)
+    {
+        List<KeptContract> ofApplication = [.. kept.Where(contract => contract.Application == _parts.System.Name)];
+        return Contract.WhyMisread(Own, ofApplication) ?? Names.WhyOrphaned(ofApplication);
+    }
+
+    /// <summary>Called once for an entity that is a persistent actor, with the format of its persistence ids.</summary>
+    public void NoteIds(string entity, string format) => _stored.Note(NameSet.RowOfIds(_parts.System.Name, Program, entity, format));
 
     public void NoteStored(string name, StoredIn place) => _stored.Note(name, place);
 
@@ -52,7 +66,9 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     {
         _parts = parts;
         _log = Logging.GetLogger(parts.System, typeof(ContractFeature));
-        _own = new(new DeclaredContracts(declared, parts.Plan.Settings, parts.FeatureGroups, () => parts.Host.GroupKeys, _log).All);
+        var contracts = new DeclaredContracts(declared, parts.Plan.Settings, parts.FeatureGroups, () => parts.Host.GroupKeys, _log);
+        _own = new(contracts.All);
+        _names = new(() => DeclaredNames.Of(declared, contracts.Machines, Program));
         _stored = new StoredNames(parts.System.Name, declared.Codec.Declared!.Types.Select(type => type.Name));
 
         // A node in memory has no history of other releases.
@@ -85,7 +101,11 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     private async Task AdmitAsync(ClusterNode node, CancellationToken stop)
     {
         _watch = new MisreadWatch(Own, _log);
-        _admission = new ContractAdmission(node, _parts.System.Name, Own, Gate);
+        var plugins = new PluginSettings(_parts.System.Settings.Config);
+        _admission = new ContractAdmission(node, _parts.System.Name, Own, Names, Gate)
+        {
+            FindUnrecorded = new NamesInJournal(node, declared, plugins.NamesOf(plugins.GroupOf(PluginSettings.DefaultJournal))).FindAsync,
+        };
         if (await _admission.RunAsync(stop).ConfigureAwait(false) is { } refusal)
             Refuse(refusal);
         else

@@ -31,34 +31,37 @@ public static class ContractFile
             ?? throw new InvalidOperationException("these services have no contracts: pass those of a host with AddActors");
         var file = Path.GetFullPath(path, services.GetRequiredService<IHostEnvironment>().ContentRootPath);
         var updates = Environment.GetEnvironmentVariable(Variable) is not (null or "" or "0" or "false");
-        Verify(feature.Own, file, updates);
+        Verify(feature.Own, feature.Names.InFile, file, updates);
     }
 
-    internal static void Verify(IReadOnlyList<Contract> own, string path, bool updates)
+    internal static void Verify(IReadOnlyList<Contract> own, NameSet names, string path, bool updates)
     {
         var kept = Read(path);
-        if (Contract.WhyMisread(own, kept) is { } refusal)
+        if ((Contract.WhyMisread(own, kept) ?? names.WhyOrphaned(kept)) is { } refusal)
             throw new InvalidOperationException($"a cluster with the contracts of {path} would refuse this release: {refusal}");
-        var dropped = kept.Where(each => each.Group is null).Select(each => each.Name).Except(own.Select(contract => contract.Name));
+        var dropped = kept.Where(each => each.Group is null && !each.Name.Contains('#')).Select(each => each.Name)
+            .Except(own.Select(contract => contract.Name));
         if (dropped.FirstOrDefault() is { } name)
         {
             throw new InvalidOperationException($"no type has the name '{name}' any more: keep one while events or waiting messages "
                 + $"may have that name, or else remove its lines from {path}");
         }
 
-        var added = own.Where(contract => !contract.IsReplayed).ExceptBy(kept.Select(each => each.Shape), contract => contract.Text)
-            .ToList();
+        var added = own.Where(contract => !contract.IsReplayed).SelectMany(contract => contract.RowsFor(application: ""))
+            .Concat(names.KeptFor(application: "")).ExceptBy(kept.Select(each => each.Shape), each => each.Shape).ToList();
         if (added.Count == 0)
             return;
         if (!updates)
         {
-            var names = string.Join(", ", added.Select(contract => $"'{contract.Name}'").Distinct());
-            throw new InvalidOperationException($"{path} lacks the new contracts of {names}: run 'dotnet test -e {Variable}=1'");
+            var lacking = string.Join(", ", added.Select(each => $"'{each.Name.Split('#')[0]}'").Distinct());
+            throw new InvalidOperationException($"{path} lacks the new contracts of {lacking}: run 'dotnet test -e {Variable}=1'");
         }
 
-        var all = kept.Concat(added.Select(contract => contract.KeptFor(application: "")))
-            .OrderBy(each => each.Name, StringComparer.Ordinal);
-        File.WriteAllText(path, string.Join('\n', all.Select(each => each.Shape).Prepend(Header.ReplaceLineEndings("\n"))));
+        // A text with examples has its schema too. The versions of a name keep their order.
+        var bySchema = kept.Concat(added).GroupBy(each => SchemaText.Write(SchemaText.Read(each.Shape)[0]));
+        var texts = bySchema.OrderBy(same => same.First().Name, StringComparer.Ordinal)
+            .SelectMany(same => same.Select(each => each.Shape).Except([same.Key]).DefaultIfEmpty(same.Key));
+        File.WriteAllText(path, string.Join('\n', texts.Prepend(Header.ReplaceLineEndings("\n"))));
     }
 
     private static List<KeptContract> Read(string path)
@@ -66,7 +69,10 @@ public static class ContractFile
         try
         {
             var roots = SchemaText.Read(File.Exists(path) ? File.ReadAllText(path) : "");
-            return roots.ConvertAll(root => new KeptContract(Application: "", root.Name, SchemaText.Write(root)));
+            var schemas = roots.Select(root => new KeptContract(Application: "", root.Name, SchemaText.Write(root)));
+            var examples = roots.Where(root => root.Example is not null).Select(root =>
+                new KeptContract(Application: "", root.Name + Contract.ExamplesSuffix, SchemaText.Write(root, withExamples: true)));
+            return [.. schemas.Distinct(), .. examples];
         }
         catch (FormatException e)
         {

@@ -16,10 +16,14 @@ internal sealed class DeclaredContracts(
 {
     private static readonly Assembly[] Library = [typeof(object).Assembly, typeof(ActorSystem).Assembly, typeof(Contract).Assembly];
 
+    /// <summary>The typed state machines that this process runs, with the names of their groups or keyspaces.</summary>
+    public List<(string Name, IEmitsEffects Machine)> Machines => field ??= CreateMachines();
+
     /// <summary>In the order of their names.</summary>
     /// <exception cref="UnsupportedTypeException">A state machine has such a type.</exception>
     public List<Contract> All() =>
-        [.. OfNamedTypes().Concat(OfMachines()).DistinctBy(each => each.Text).OrderBy(each => each.Text, StringComparer.Ordinal)];
+        [.. OfNamedTypes().Concat(OfMachines()).DistinctBy(each => each.TextWithExamples ?? each.Text)
+            .OrderBy(each => each.Text, StringComparer.Ordinal)];
 
     private static IEnumerable<Type> RepliesOf(Type request) =>
         from each in request.GetInterfaces()
@@ -33,7 +37,7 @@ internal sealed class DeclaredContracts(
         let shapes = NamedJson.Create(ofCall.Key).Shapes
         from named in ofCall
         let site = new ChangeSite(named.Type, named.Name)
-        from contract in Guarded(named.Name, () =>
+        from contract in Guarded<Contract>(named.Name, () =>
             [new Contract(SchemaText.Escape(named.Name), named.Type, shapes, site) { IsReplayed = IsOnlyState(named.Type) }])
         select contract;
 
@@ -48,7 +52,7 @@ internal sealed class DeclaredContracts(
         return !replies.Concat(messages).Except([typeof(object)]).Any(each => UnionType.Holds(each, type));
     }
 
-    private IEnumerable<Contract> OfMachines()
+    private List<(string Name, IEmitsEffects Machine)> CreateMachines()
     {
         IEnumerable<(string Name, Func<object> Create)> machines =
         [
@@ -58,22 +62,27 @@ internal sealed class DeclaredContracts(
                where each.Machine.IsAssignableTo(typeof(IEmitsEffects)) && !Library.Contains(each.Machine.Assembly)
                select (each.Name, each.Create),
         ];
-        var held = machines.SelectMany(machine => Guarded(machine.Name, () =>
-            machine.Create() is IEmitsEffects typed ? MachineContracts.Of(machine.Name, typed) : []));
+        return [.. machines.SelectMany(each => Guarded<(string, IEmitsEffects)>(
+            each.Name, () => each.Create() is IEmitsEffects typed ? [(each.Name, typed)] : []))];
+    }
+
+    private IEnumerable<Contract> OfMachines()
+    {
+        var held = Machines.SelectMany(each => Guarded(each.Name, () => MachineContracts.Of(each.Name, each.Machine)));
 
         // A client has only the commands of the groups that it calls.
         var called =
             from each in settings is null ? calledGroups().ToList() : []
             where each.Value.Codec is not null
             let command = each.Key.GenericTypeArguments[0]
-            from contract in Guarded(
+            from contract in Guarded<Contract>(
                 each.Value.Name, () => [MachineContracts.OfValue(each.Value.Name, "command", command, each.Value.Codec!(), command)])
             select contract;
         return held.Concat(called);
     }
 
     // A class that cannot be created, or a type that JSON refuses, must not keep the rest of the program from serving.
-    private List<Contract> Guarded(string name, Func<IEnumerable<Contract>> find)
+    private List<T> Guarded<T>(string name, Func<IEnumerable<T>> find)
     {
         try
         {

@@ -18,7 +18,7 @@ internal static class MachineContracts
     {
         var (effect, command, codec) = machine.Contract;
         var type = machine.GetType();
-        var collections = CollectionsOf(type).ToList();
+        var collections = CollectionsOf(type).Where(each => each.Method.IsGenericMethod).ToList();
         var stored = collections.SelectMany(each => each.Method.GetGenericArguments());
         RequireSupported(group, [command, machine.ReplyType, effect, .. stored], ShapesOf(codec));
         yield return OfValue(group, "command", command, codec, type);
@@ -43,6 +43,13 @@ internal static class MachineContracts
     public static Contract OfValue(string group, string role, Type type, IValueCodec codec, Type owner) =>
         new($"{group}/{role}", type, ShapesOf(codec), new ChangeSite(owner, role));
 
+    /// <summary>The collections and counters, with the names of their data. A computed name is null.</summary>
+    public static IEnumerable<(MethodInfo Method, string? Name)> CollectionsOf(Type machine) =>
+        CompiledMethod.AllOf(machine).SelectMany(CallsIn).Select(each => (each.Method, StoredNameOf(each.Name, machine))).Distinct();
+
+    private static string? StoredNameOf(string? name, Type machine) =>
+        name is null ? null : FormerNameAttribute.StoredNameOf(name, FormerNameAttribute.Of(machine));
+
     private static void RequireSupported(string group, Type?[] types, ValueShapes? shapes)
     {
         foreach (var type in types.OfType<Type>().Where(each => !each.ContainsGenericParameters))
@@ -54,15 +61,12 @@ internal static class MachineContracts
 
     private static ValueShapes? ShapesOf(IValueCodec codec) => (codec as LosslessJson)?.Shapes;
 
-    private static IEnumerable<(MethodInfo Method, string? Name)> CollectionsOf(Type machine) =>
-        CompiledMethod.AllOf(machine).SelectMany(CallsIn).Distinct();
-
     private static IEnumerable<(MethodInfo Method, string? Name)> CallsIn(CompiledMethod caller) =>
         from call in caller.Operands(OpCodes.Call, OpCodes.Callvirt)
         where IsCollection(call.Member)
         select ((MethodInfo)call.Member, caller.TextBefore(call.Place));
 
     private static bool IsCollection(MemberInfo called) =>
-        called is MethodInfo { IsGenericMethod: true, DeclaringType: { IsGenericType: true } owner }
+        called is MethodInfo { Name: "Dictionary" or "List" or "Set" or "Counter", DeclaringType: { IsGenericType: true } owner }
         && owner.GetGenericTypeDefinition() == typeof(StateMachine<,>);
 }

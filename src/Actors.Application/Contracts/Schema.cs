@@ -31,6 +31,16 @@ internal sealed class Schema(string kind, Type? type = null)
     public List<string> Meant { get; } = [.. ChangeSite.MarksOf(type)];
 
     public bool IsCompared => kind is not (Converter or TooLarge);
+
+    /// <summary>This schema, and each one inside it.</summary>
+    public List<Schema> Within()
+    {
+        List<Schema> all = [this];
+        HashSet<Schema> seen = [this];
+        for (var next = 0; next < all.Count; next++)
+            all.AddRange(all[next].Parts.Select(part => part.Schema).Where(seen.Add));
+        return all;
+    }
 }
 
 /// <summary>A named place in a <see cref="Schema"/>, or the whole value.</summary>
@@ -43,4 +53,10 @@ internal sealed record SchemaPart(string Name, Schema Schema)
 
     /// <summary>Null unless this is a member of one of this program's types.</summary>
     public JsonPropertyInfo? Property { get; init; }
+
+    /// <summary>Null in a text without examples, such as those of 0.5.0.</summary>
+    public Example? Example { get; set; }
+
+    /// <summary>The name in C#, as far as it is known.</summary>
+    public string Code => Example?.Code ?? Name;
 }

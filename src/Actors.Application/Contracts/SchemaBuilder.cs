@@ -22,9 +22,9 @@ internal sealed class SchemaBuilder(ValueShapes shapes, bool isKey)
         return new SchemaPart(name, SchemaOf(inner ?? type)) { IsNullable = inner is not null };
     }
 
-    private static bool IsKnown(Type converter) => StateFields.IsOfPlatform(converter) || Library.Contains(converter.Assembly);
+    public static string TextOf(FieldInfo value) => value.GetCustomAttribute<JsonStringEnumMemberNameAttribute>()?.Name ?? value.Name;
 
-    private static string TextOf(FieldInfo value) => value.GetCustomAttribute<JsonStringEnumMemberNameAttribute>()?.Name ?? value.Name;
+    private static bool IsKnown(Type converter) => StateFields.IsOfPlatform(converter) || Library.Contains(converter.Assembly);
 
     // JSON does not have this name. It only helps to find the same case in another release.
     private static string NameOfCase(Type type) => type.GetCustomAttribute<NameAttribute>()?.Name ?? KeyedGroup.TextOf(type);

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 
 namespace Actors.Contracts;
 
@@ -8,10 +9,11 @@ internal static class SchemaText
     private const string Required = "required ";
     private const string Nullable = "nullable ";
     private const string SameAs = "same as ";
+    private const string BeforeExample = " = ";
     private const int Indent = 2;
 
     /// <summary>The name of the root is escaped already.</summary>
-    public static string Write(SchemaPart root)
+    public static string Write(SchemaPart root, bool withExamples = false)
     {
         var text = new StringBuilder();
         Dictionary<Schema, string> paths = [];
@@ -22,14 +24,16 @@ internal static class SchemaText
         {
             text.Append(' ', Indent * depth).Append(name).Append(": ");
             text.Append(part.IsRequired ? Required : "").Append(part.IsNullable ? Nullable : "");
+            var json = withExamples ? part.Example?.ToJson() : null;
+            var end = json is null || (json is "{}" && depth > 0) ? "\n" : $"{BeforeExample}{json}\n";
             var mayBeShared = part.Schema.Parts.Count > 0 && !IsPlainCollection(part.Schema);
             if (mayBeShared && !paths.TryAdd(part.Schema, path))
             {
-                text.Append(SameAs).Append(paths[part.Schema]).Append('\n');
+                text.Append(SameAs).Append(paths[part.Schema]).Append(end);
                 return;
             }
 
-            text.Append(Escape(part.Schema.Kind)).Append('\n');
+            text.Append(Escape(part.Schema.Kind)).Append(end);
             foreach (var inner in part.Schema.Parts.Concat(part.Schema.Meant.Select(MeantChangeOf)))
                 Write(inner, Escape(inner.Name), $"{path}/{Escape(inner.Name)}", depth + 1);
         }
@@ -44,12 +48,16 @@ internal static class SchemaText
         Dictionary<string, Schema> schemas = [];
         foreach (var (index, line) in text.ReplaceLineEndings("\n").Split('\n').Index())
         {
-            var content = line.Trim();
+            var halves = line.Trim().Split(BeforeExample, 2);
+            var content = halves[0];
             if (content is "" or ['#', ..])
                 continue;
             var depth = Math.DivRem(line.TakeWhile(char.IsWhiteSpace).Sum(space => space is '\t' ? Indent : 1), Indent, out var rest);
             if (rest > 0 || depth > open.Count || content.Split(": ") is not [var name, var kind] || PartOf(kind, schemas) is not { } part)
                 throw new FormatException($"line {index + 1} is no part of a contract, such as 'Cents: Int32' below its type");
+            part.Example = halves is [_, var json] ? ExampleOf(json, index) : null;
+            if (depth > 0 && roots[^1].Example is not null)
+                part.Example ??= new Example();
             open.RemoveRange(depth, open.Count - depth);
             if (depth == 0)
                 roots.Add(part with { Name = name });
@@ -70,6 +78,18 @@ internal static class SchemaText
     /// <summary>Writes the signs of the format, and spaces, as in a URL.</summary>
     public static string Escape(string name) =>
         string.Concat(name.Select(sign => IsPlain(sign) ? $"{sign}" : Uri.EscapeDataString($"{sign}")));
+
+    private static Example ExampleOf(string json, int index)
+    {
+        try
+        {
+            return Example.Parse(json);
+        }
+        catch (JsonException e)
+        {
+            throw new FormatException($"line {index + 1} has no valid JSON after its '='", e);
+        }
+    }
 
     private static SchemaPart MeantChangeOf(string name) => new(name, new Schema(Schema.MeantChange));
 

@@ -21,6 +21,8 @@ internal sealed class StoredNames(string application, IEnumerable<string> known)
             _news.Writer.TryWrite(new KeptContract(application, SchemaText.Escape(name), Shape: "", place));
     }
 
+    public void Note(KeptContract row) => _news.Writer.TryWrite(row);
+
     /// <summary>Waits for new names, and records each once, so that an operator can forget it. Only one task may call this.</summary>
     public async Task RecordAsync(ClusterNode node, CancellationToken stop)
     {

@@ -49,7 +49,8 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
             planner.RequireSwitches();
         }
 
-        planner.Add(() => new ContractFeature(declared, services.GetService<IHostApplicationLifetime>()));
+        var program = services.GetService<IHostEnvironment>()?.ApplicationName;
+        planner.Add(() => new ContractFeature(declared, services.GetService<IHostApplicationLifetime>(), program));
         planner.AddGatewayAndTopics();
         planner._mistakes.Check(() => AkkaCheck.RequireSafety(akka.Hocon(), planner._plan.AkkaUses));
         planner._mistakes.ThrowIfAny();
@@ -144,8 +145,9 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
             Add(() => make(services));
         if (HasCluster && !IsTest)
             Add(() => new MemberFeature(declared.Shards, services.GetService<IHostApplicationLifetime>()));
-        foreach (var (handler, name, settings) in _isTool ? [] : declared.EffectHandlers)
+        foreach (var (handler, owner, settings) in _isTool ? [] : declared.EffectHandlers)
         {
+            var name = declared.DataNames.StoredNameOf(owner);
             if (declared.Durable.TryGetValue(name, out var entity))
                 Add(() => new EntityEffects(handler, entity, settings));
             else if (_plan.Kind is not NodeKind.Client)

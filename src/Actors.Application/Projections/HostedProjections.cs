@@ -34,10 +34,10 @@ internal sealed class HostedProjections(
     public ProjectionParts PartsOf(string name) => _started.GetValueOrDefault(name)
         ?? throw new KeyNotFoundException($"this node has no projection '{name}'; {Nearest.Hint(name, [.. _started.Keys.Order()])}");
 
-    public void Start<T>(string name, Source source, ProjectionSettings settings) where T : IProjection
+    public void Start<T>(string name, string nameInCode, Source source, ProjectionSettings settings) where T : IProjection
     {
-        if (_started.ContainsKey(name))
-            throw new ConfigurationException($"the projection '{name}' appears twice: give each its own name");
+        if (_started.ContainsKey(name) || _started.ContainsKey(nameInCode))
+            throw new ConfigurationException($"the projection '{nameInCode}' appears twice: give each its own name");
         var plugins = new PluginSettings(system.Settings.Config);
         if (!plugins.Ids.Contains(source.Plugin))
         {
@@ -67,6 +67,7 @@ internal sealed class HostedProjections(
             Log = Logging.GetLogger(system, typeof(T)),
         }, journals.Jobs);
         _started[name] = worker.Parts;
+        _started[nameInCode] = worker.Parts;
         if (projection is not IStateMachine && DesignTimeTools.Of(services) is not null)
             return;     // it would write to the real database
         worker.Start();

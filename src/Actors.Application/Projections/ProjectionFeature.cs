@@ -25,10 +25,13 @@ internal sealed class ProjectionFeature<T> : NodeFeature, IDeclaresProjection wh
 
         ProjectionName = name;
         settings = (settings ?? new ProjectionSettings()).Validated(name);
-        Steps = [StartStep.In(NodeStage.Application, parts => parts.Projections.Start<T>(name, source, settings))];
+        Steps = [StartStep.In(NodeStage.Application, parts => parts.Projections.Start<T>(name, NameInCode ?? name, source, settings))];
     }
 
     public string ProjectionName { get; }
+
+    /// <summary>It differs after a rename. A wait may have either name.</summary>
+    public string? NameInCode { get; init; }
 
     public bool CanSend => IsSender(typeof(T));
 

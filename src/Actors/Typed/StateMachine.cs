@@ -56,6 +56,8 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
 
     bool IMayRunOnce.RunsOnce => RunsOnce;
 
+    private FormerNameAttribute[] Renames => field ??= FormerNameAttribute.Of(GetType());
+
     private Func<ReadOnlySpan<byte>, byte[]> ApplyEncoded => field ??= ApplyCommand;
 
     /// <inheritdoc/>
@@ -103,16 +105,18 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
 
     /// <summary>The dictionary with this name. It is empty at first.</summary>
     protected StateDictionary<TKey, TValue> Dictionary<TKey, TValue>(string name) where TKey : notnull =>
-        new(new TypedCells(Guarded, CellKind.Dictionary, name));
+        new(CellsOf(CellKind.Dictionary, name));
 
     /// <summary>The list with this name. It is empty at first.</summary>
-    protected StateList<T> List<T>(string name) => new(new TypedCells(Guarded, CellKind.List, name));
+    protected StateList<T> List<T>(string name) => new(CellsOf(CellKind.List, name));
 
     /// <summary>The set with this name. It is empty at first.</summary>
-    protected StateSet<T> Set<T>(string name) where T : notnull => new(new TypedCells(Guarded, CellKind.Set, name));
+    protected StateSet<T> Set<T>(string name) where T : notnull => new(CellsOf(CellKind.Set, name));
 
     /// <summary>The counter with this name. It is 0 at first.</summary>
-    protected StateCounter Counter(string name) => new(new TypedCells(Guarded, CellKind.Counter, name));
+    protected StateCounter Counter(string name) => new(CellsOf(CellKind.Counter, name));
+
+    private TypedCells CellsOf(CellKind kind, string name) => new(Guarded, kind, FormerNameAttribute.StoredNameOf(name, Renames));
 
     string INamesRows.OwnerOf(ReadOnlySpan<byte> key) => Cells.OwnerOf(key);
 

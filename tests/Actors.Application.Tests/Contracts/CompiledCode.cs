@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.Loader;
+using Actors.Backups;
 using Actors.Contracts;
 using Actors.Hosting;
 using Actors.Hosting.NamedTypes;
@@ -51,8 +52,25 @@ internal static class CompiledCode
         : [new Contract("paid", type, Json.Shapes, new ChangeSite(type, "paid"))];
 
     /// <summary>Why the last release is refused after the others have served; null when it starts.</summary>
-    public static string? RefusalOf(params Type[] releases) =>
-        Contract.WhyMisread(ContractsOf(releases[^1]), releases[..^1].SelectMany(ContractsOf).Select(each => each.KeptFor("shop")));
+    /// <param name="hasOnlySchemas">True keeps what 0.5.0 has recorded.</param>
+    public static string? RefusalOf(Type[] releases, bool hasOnlySchemas = false)
+    {
+        var contracts = releases[..^1].SelectMany(ContractsOf);
+        var rows = hasOnlySchemas
+            ? contracts.Select(each => each.KeptFor("shop"))
+            : contracts.SelectMany(each => each.RowsFor("shop")).Concat(releases[..^1].SelectMany(each => NamesOf(each).KeptFor("shop")));
+        List<KeptContract> kept = [.. rows.Distinct()];
+        return Contract.WhyMisread(ContractsOf(releases[^1]), kept) ?? NamesOf(releases[^1]).WhyOrphaned(kept);
+    }
+
+    /// <summary>The names of a program with these declarations, and with the type as its group if that is a state machine.</summary>
+    public static NameSet NamesOf(Type type, Action<ActorsBuilder>? declare = null)
+    {
+        var declared = new ActorsBuilder(isNewApplication: true);
+        declare?.Invoke(declared);
+        var isMachine = type.IsAssignableTo(typeof(IEmitsEffects));
+        return DeclaredNames.Of(declared, isMachine ? [("main", (IEmitsEffects)Activator.CreateInstance(type)!)] : [], program: "");
+    }
 
     private static CSharpCompilation CompilationOf(string source, OptimizationLevel level, bool runtimeAsync)
     {

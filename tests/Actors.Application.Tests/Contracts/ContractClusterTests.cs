@@ -16,9 +16,9 @@ namespace Actors.Application.Tests.Contracts;
 public sealed class ContractClusterTests : IAsyncLifetime
 {
     private const string Shop = """
-        [Name("pay")] public record Pay(int Sum) : IRequest<long>;
+        [Name("pay-order")] public record Pay(int Sum) : IRequest<long>;
         [Name("paid")] public record Paid(int Cents);
-        [Name("remind")] public record Remind;
+        [Name("remind-order")] public record Remind;
         [Name("order-state")] public record OrderState(long Total);
         [Name("orders")] public interface IOrder;
         public record Sale(int Price);
@@ -228,14 +228,14 @@ public sealed class ContractClusterTests : IAsyncLifetime
         await Eventually.TrueAsync("the stored names are known", () => KeptAt(first).Count(kept => kept.Shape is "") == 2);
         await Cluster.StopAsync(first);
 
-        var release = Release("\"paid\"", "\"paid-2\"", "\"remind\")]", "\"remind-2\")]");
+        var release = Release("\"paid\"", "\"paid-2\"", "\"remind-order\")]", "\"remind-2\")]");
         var second = await Cluster.StartNodeAsync(Declare(release));
 
         Assert.Equal(10, await CallAsync<int>(second, release, "SellAsync"));
         var health = await MixedCluster.HealthAsync(second, "contracts");
         Assert.Equal(HealthStatus.Degraded, health.Status);
         Assert.Contains("'paid' (events)", health.Description, StringComparison.Ordinal);
-        Assert.Contains("'remind' (waiting messages)", health.Description, StringComparison.Ordinal);
+        Assert.Contains("'remind-order' (waiting messages)", health.Description, StringComparison.Ordinal);
     }
 
     [Fact]

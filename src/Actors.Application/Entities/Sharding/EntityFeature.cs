@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Actors.Calls;
+using Actors.Contracts;
 using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Persistence;
@@ -119,6 +120,7 @@ internal sealed class EntityFeature<TEntity> : NodeFeature, IEntityFeature where
             Passivator = MailboxQueues.CanReplace && !_ids.RemembersEntities ? parts.Passivator : null,
             IdleTime = _passivatesIdle && idleTime > TimeSpan.Zero ? idleTime : null,
             StopMessage = _options.HandOffStopMessage ?? StopEntity.Request,
+            OnIdFormat = format => parts.Plan.Find<ContractFeature>()?.NoteIds(_name, format),
         };
         EntityFailureListener.Subscribe(parts.System, _type, _name);
     }

@@ -24,6 +24,8 @@ internal sealed class EntityProducer<TEntity>(IServiceProvider services, EntityT
         _factory = new EntityFactory(services, typeof(TEntity), id, LogStray);
         var entity = _factory.Renew().Instance;
         _queue.Actor = entity as ActorBase ?? Host((DurableEntity)entity, _factory, _queue);
+        if (entity is Akka.Persistence.Eventsourced { PersistenceId: { } persistenceId })
+            type.NoteIds(persistenceId, id);
         return _queue.Actor;
     }
 

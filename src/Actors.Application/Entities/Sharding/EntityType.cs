@@ -33,6 +33,17 @@ internal sealed class EntityType(ExtendedActorSystem system, string className, M
 
     public object StopMessage { get; init; } = StopEntity.Request;
 
+    /// <summary>Gets the first persistence id of an ordinary actor that shows its format.</summary>
+    public Action<string>? OnIdFormat { get; set; }
+
+    public void NoteIds(string persistenceId, string id)
+    {
+        if (OnIdFormat is not { } note || persistenceId.Split(id) is not [var prefix, var suffix])
+            return;
+        OnIdFormat = null;
+        note(prefix + PersistenceIdAttribute.Placeholder + suffix);
+    }
+
     public static string NameOf(string className, string id) => $"{className} '{id.ReplaceLineEndings(" ")}'";
 
     public string NameOf(string id) => NameOf(className, id);

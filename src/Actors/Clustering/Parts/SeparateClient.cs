@@ -22,6 +22,16 @@ internal sealed class SeparateClient
         _handle = new GroupHandle(group.Name, Tell, Tell) { Time = parts.Time, Continuations = parts.Continuations, Ended = parts.Ended };
     }
 
+    /// <summary>For a few requests, at the nodes that the group has now.</summary>
+    public IReplicatedGroup Group
+    {
+        get
+        {
+            Follow();
+            return _handle;
+        }
+    }
+
     /// <summary>A read behind a barrier.</summary>
     public Task<GroupReply> ReadAsync(byte[] query, TimeSpan timeout)
     {

@@ -26,7 +26,7 @@ public record FirstLine(int Number) : IMemoLine<FirstLine>
     public static FirstLine Of(int number) => new(number);
 }
 
-[JsonDerivedType(typeof(ExtendedLine), "line")]
+[JsonDerivedType(typeof(ExtendedLine), "line"), ContractChange("Number")]
 public record ExtendedLine(long Number, string Note = "") : IMemoLine<ExtendedLine>
 {
     int IMemoLine<ExtendedLine>.Value => (int)Number;

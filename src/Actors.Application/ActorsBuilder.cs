@@ -291,6 +291,7 @@ public sealed class ActorsBuilder
     /// <param name="upgrade">It runs for each read, also on several threads, and must always give the same result for a value.</param>
     /// <exception cref="ConfigurationException">
     /// A type lacks a <see cref="NameAttribute"/>, the old one has an upgrade already, the upgrades form a cycle, or a reply changes.
+    /// The start fails with it when the upgrade could never act.
     /// </exception>
     public ActorsBuilder Upgrade<TOld, TNew>(Func<TOld, TNew> upgrade) where TOld : notnull where TNew : notnull
     {

@@ -66,6 +66,7 @@ internal sealed class ApplicationFeature(ActorsBuilder declared, IServiceProvide
         declared.Codec.Declared = declared.Assemblies.Declare(akka, declared.Names, writesPlainValues: _needsNames);
         declared.Codec.Declared.RequiresNames = declared.RequireNames;
         akka.AddSetup(declared.Upgrades);
+        UpgradeReach.Require(declared);
         if (declared.RestrictRemoting)
             akka.WithRestrictedRemoting();
     }

@@ -24,6 +24,13 @@ internal sealed class ContractAdmission(
     private bool PredatesContracts => node.Root?.Local is { } local && local.Copy.Cluster == ClusterRecord.First
         && (local.IsReleased || local.Held.Keys.Any(ReservedGroups.HasUserData));
 
+    private List<KeptContract> WithDefaults => field ??= _wanted.ConvertAll(AddDefaults);
+
+    // The rows of names and examples have no contract, and so no defaults.
+    private KeptContract AddDefaults(KeptContract row) => own.FirstOrDefault(contract => contract.Text == row.Shape) is { } described
+        ? row with { Defaults = ContractDefaults.Of(described.Root.Schema) }
+        : row;
+
     public static IEnumerable<KeptContract> KeptIn(RootCopy copy, string application) =>
         ContractRows.In(copy).Where(contract => contract.Application == application);
 
@@ -89,7 +96,7 @@ internal sealed class ContractAdmission(
                 var found = LacksNames(copy, kept) ? await FindUnrecorded(copy).ConfigureAwait(false) : null;
                 if (names.WhyOrphaned(kept, copy, node.Id, found) is { } orphans)
                     return new Verdict(Refusal: orphans);
-                if (ContractRows.MissingIn(copy, _wanted) is not [_, ..] rows)
+                if (ContractRows.MissingIn(copy, WithDefaults) is not [_, ..] rows)
                     return new Verdict(Recorded: copy);
                 await table.TryWriteAsync(copy, rows).ConfigureAwait(false);
             }

@@ -1,6 +1,7 @@
 using Actors.Backups;
 using Actors.Clustering;
 using Actors.Hosting;
+using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
 using Actors.Replication;
 using Akka.Event;
@@ -28,6 +29,8 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     private long _comparedUpTo;
 
     public ContractGate Gate { get; } = new();
+
+    private PartialReads PartialReads => declared.Codec.Declared!.PartialReads;
 
     public IReadOnlyList<Contract> Own => _own.Value;
 
@@ -61,6 +64,8 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     public void NoteStored(string name, StoredIn place) => _stored.Note(name, place);
 
     public void NoteRead(string name, ReadOnlyMemory<byte> json) => _watch?.Check(name, json);
+
+    public void RequireWhole(object value) => PartialReads.RequireWhole(value);
 
     private void Prepare(HostParts parts)
     {
@@ -100,7 +105,10 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
 
     private async Task AdmitAsync(ClusterNode node, CancellationToken stop)
     {
+        TypeLosses.RequireComparersKept(Own, declared);
         _watch = new MisreadWatch(Own, _log);
+        Gate.LaterMembers = new LaterMembers(Own, _parts.System.Name, () => node.Metadata);
+        PartialReads.LaterMembers = Gate.LaterMembers;
         var plugins = new PluginSettings(_parts.System.Settings.Config);
         _admission = new ContractAdmission(node, _parts.System.Name, Own, Names, Gate)
         {

@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Reflection;
-using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
@@ -57,7 +56,7 @@ internal sealed class ExampleRecorder(ExampleReader reader)
         if (ParametersOf(member).Exists(parameter => parameter.HasDefaultValue && Equals(parameter.DefaultValue, value)))
             return false;
         var calls = member.DeclaringType.GetConstructors(StateFields.Own)
-            .SelectMany(constructor => new CompiledMethod(constructor).Operands(OpCodes.Call)).Select(call => call.Member);
+            .SelectMany(constructor => new CompiledMethod(constructor).Instructions).Select(each => each.Callee);
         return value is DateTime or DateTimeOffset or DateOnly or TimeOnly or Guid || calls.OfType<MethodInfo>().Any(MayVary);
 
         static bool MayVary(MethodInfo called) => called is { IsStatic: true, IsGenericMethod: false } && called.ReturnType != typeof(void);

@@ -124,7 +124,9 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, Declarations decl
             contracts?.NoteRead(manifest, bytes);
         }
 
-        return id == ByType ? ReadByType(bytes, manifest.Split('\n')) : system.Serialization.Deserialize(bytes, id, manifest);
+        var value = id == ByType ? ReadByType(bytes, manifest.Split('\n')) : system.Serialization.Deserialize(bytes, id, manifest);
+        contracts?.RequireWhole(value);
+        return value;
     }
 
     private object ReadByType(byte[] bytes, string[] names)

@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Reflection.Emit;
 using Actors.Contracts;
 using Actors.EntityRuntime;
 using Actors.Hosting.NamedTypes;
@@ -47,7 +46,7 @@ internal sealed class UpgradeReach(ActorsBuilder declared, List<Type> newer)
     private static IEnumerable<Type> ValuesOf(Type machine) => ArgumentsOf(StateFields.WithBases(machine), typeof(StateMachine<,>))
         .Concat(MachineContracts.CollectionsOf(machine).SelectMany(each => each.Method.GetGenericArguments()));
 
-    private static Type[] TestedTypes(MemberInfo operand) => operand switch
+    private static Type[] TestedTypes(object? operand) => operand switch
     {
         Type type => [type],
         MethodInfo { IsGenericMethod: true, Name: "Recover" or "OfType" or "Cast" or "Read" } method => method.GetGenericArguments(),
@@ -67,9 +66,10 @@ internal sealed class UpgradeReach(ActorsBuilder declared, List<Type> newer)
         var tested =
             from type in classes
             where !HoldsNewer(type)
-            from method in CompiledMethod.AllOf(type)
-            from operand in method.Operands(OpCodes.Isinst, OpCodes.Castclass, OpCodes.Unbox_Any, OpCodes.Call)
-            from each in TestedTypes(operand.Member)
+            let walk = new CodeWalk(type)
+            from instruction in walk.OwnMethods().SelectMany(method => walk.Read(method).Instructions)
+            where instruction.Kind is "isinst" or "castclass" or "unbox" or "call"
+            from each in TestedTypes(instruction.Operand)
             select each;
         return tested.Any(HoldsNewer);
     }

@@ -1,3 +1,4 @@
+
 namespace Actors.Hosting;
 
 /// <summary>Serves client nodes and reports, and follows the events of the Akka cluster and the node's certificates.</summary>

@@ -9,7 +9,7 @@ namespace Actors.Typed;
 /// <summary>A state machine with typed commands. Its state is in named collections. <see cref="TypedGroup{TCommand, TReply}"/> is its client.</summary>
 /// <remarks>
 /// Without <see cref="RunsOnce"/>, the rules of <see cref="IStateMachine"/> apply. A collection has no data of its own, so a field may
-/// keep it. A value that was read is a copy: store it again after a change.
+/// keep it. A command that changes a value of a collection must store it again, or it is refused.
 /// </remarks>
 /// <param name="codec">Null for <see cref="JsonCodec.Default"/>.</param>
 public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
@@ -21,8 +21,8 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
 
     /// <summary>True when only the leader runs the commands, and all replicas install their changes. A group cannot switch back.</summary>
     /// <remarks>
-    /// The code may then use clocks and random numbers, and its logic may change with each release. It must keep no state in fields,
-    /// because queries go to another instance. A command runs again if its leader fails before the commit.
+    /// The code may then use clocks and random numbers, and its logic may change with each release. Queries go to another instance.
+    /// A command runs again if its leader fails before the commit.
     /// The caller gets the type and message of any exception. A failure of the store, a full outbox or too large a change ends the
     /// command even if it is caught. Register the class itself: inside another state machine, it takes its replica out of service.
     /// </remarks>
@@ -120,7 +120,7 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
 
     string INamesRows.OwnerOf(ReadOnlySpan<byte> key) => Cells.OwnerOf(key);
 
-    byte[] ITakesCommands<TCommand>.Encode(TCommand command) => Call.ClientCodec.Encode(command);
+    byte[] ITakesCommands<TCommand>.Encode(TCommand command) => LosslessJson.EncodeCommand(command, Call.ClientCodec);
 
     bool IStateMachine.AddsData(ReadOnlySpan<byte> command) => command is [(byte)TypedRequest.Command, .. var bytes]
         ? CommandAddsData(bytes)
@@ -139,14 +139,20 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
         return Call.IsRecorded ? new NotNowException(line, cause) { AwaitsUpgrade = true } : new CommandRejectedException(line, cause);
     }
 
-    private TCommand Read(ReadOnlySpan<byte> bytes) =>
-        TryRead(bytes, out var command, out var cause) && LevelOf(command) <= Level ? command : throw Unknown(cause);
+    private TCommand Read(ReadOnlySpan<byte> bytes)
+    {
+        if (!TryRead(bytes, out var command, out var cause) || LevelOf(command) > Level)
+            throw Unknown(cause);
+        Call.Command.RequireWholeCommand<TCommand>(bytes);
+        return command;
+    }
 
     private byte[] ApplyCommand(ReadOnlySpan<byte> bytes)
     {
         Call.Checks.CheckTypesOnce(Call, typeof(TCommand), typeof(TReply));
         using var scope = Call.OpenScope();
         var reply = Call.Codec.Encode(Apply(Read(bytes)));
+        Call.Command.Complete();
         scope.Complete();
         return reply;
     }
@@ -187,6 +193,7 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
                 $"the state machine does not know the command at level {Level}: check its type, or upgrade all nodes", cause);
         }
 
+        Call.Command.RequireWholeCommand<TCommand>(bytes);
         Apply(command);
     }
 

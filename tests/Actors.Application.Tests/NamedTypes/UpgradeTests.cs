@@ -1,7 +1,5 @@
-using Actors.EntityRuntime;
-using Actors.Hosting;
-using Actors.Persistence.Projections;
 using Actors.Application.Tests.Durable;
+using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Typed;
@@ -116,22 +114,6 @@ public sealed class UpgradeTests : NotebookTest
         await Book().Ask(many);
         Assert.Equal(0, await ReplayedAsync<NewBar>(app => Array.ForEach([.. BarUpgrades.Each.Reverse()], upgrade => upgrade(app))));
         Assert.Equal(2 * Events, await ReplayedAsync<OldBar>(_ => { }));
-    }
-
-    [Fact]
-    public async Task An_upgrade_outdates_a_snapshot_of_the_former_release_too()
-    {
-        await StartAsync<OldBar>();
-        await Book().Ask(new Order(Verb.Record, Euros: 1, Times: 100));
-        var journal = Journal.Unchecked[0].Entities;
-        var start = await journal.ReadStartAsync("book-ann");
-        var shape = HostParts.Of(App.System).Entities.StateOf(new HostedClass("books", EntityClass.Of(typeof(OldBar)))).Shape;
-        var legacy = start.Snapshot! with { Shape = shape.LegacyHash };
-        await journal.CommitAsync(
-            "book-ann", new() { PersistenceId = "book-ann"u8.ToArray(), Head = start.Head, Highest = 100, Snapshot = legacy });
-
-        Assert.Equal(0, await ReplayedAsync<OldBar>(_ => { }));
-        Assert.Equal(100, await ReplayedAsync<NewBar>(BarUpgrades.All));
     }
 
     [Fact]

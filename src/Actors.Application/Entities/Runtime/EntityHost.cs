@@ -7,6 +7,7 @@ using Actors.Hosting.NamedTypes;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Members;
+using Actors.Replication.Operations;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -112,7 +113,7 @@ internal sealed class EntityHost
 
     public IgnoredSnapshots? IgnoredSnapshots { get; }
 
-    /// <summary>True in tests and in development, where the checks of each turn are worth their time.</summary>
+    /// <summary>True in tests and in development, where a replay of each write is worth its time.</summary>
     public required bool ChecksStates { get; init; }
 
     public ILoggingAdapter Log { get; }
@@ -166,7 +167,7 @@ internal sealed class EntityHost
         {
             return Events.Decode(stored, content, Offset.NoOffset()).Select(adapted => adapted.Event);
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e) when (e is not (OutOfMemoryException or OperationFailedException))
         {
             throw PayloadCodec.Unreadable($"event {stored.Number} of '{stored.Id}'", e);
         }
@@ -184,6 +185,6 @@ internal sealed class EntityHost
     {
         var state = entity.State;
         var shape = new StateShape(state.Type, _named.Keys.Where(state.Holds).Union(state.Cases), Json, Upgrades);
-        return new HostedState(entity, shape, Log);
+        return new HostedState(entity, shape, entity.FingerprintWith(Upgrades), Log);
     }
 }

@@ -26,16 +26,27 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
 
     public long Replayed { get; private set; }
 
-    /// <summary>True when the next commit must store a snapshot, because the next recovery could not do the same.</summary>
+    /// <summary>True when the next commit should store a snapshot, so that the next recovery need not convert.</summary>
     public bool IsConverted { get; private set; }
 
+    /// <summary>True when all events were deleted. After a further one, only a snapshot shows that the entity has begun anew.</summary>
+    public bool NeedsSnapshot { get; private set; }
+
+    /// <summary>True when other code has made the snapshot, or it has other members, so that the events have taken its place.</summary>
+    public bool HasOutdatedSnapshot { get; private set; }
+
     /// <summary>False when events are missing, so that only a snapshot has the state.</summary>
-    public bool CanReplay
+    public bool CanReplay => HasAllNumbers && !IsConverted;
+
+    /// <summary>The hash for the next snapshots. One that stands for deleted events is always kept, so it has no fingerprint.</summary>
+    public long NextShape => HasAllNumbers ? state.ShapeAndCode : state.Shape.Hash;
+
+    private bool HasAllNumbers
     {
         get
         {
             var hasSnapshotWithoutEvents = start.OrdinarySnapshot == 0 || start.OrdinarySnapshot > start.Highest;
-            return start.Deleted <= start.Erasure && !hasSnapshotWithoutEvents && !IsConverted;
+            return start.Deleted <= start.Erasure && !hasSnapshotWithoutEvents;
         }
     }
 
@@ -45,7 +56,9 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
 
     public async Task RunAsync()
     {
-        IsConverted = !await TryUseSnapshotAsync().ConfigureAwait(false) && !await TryReplayAllAsync().ConfigureAwait(false);
+        var usesSnapshot = await TryUseSnapshotAsync().ConfigureAwait(false);
+        HasOutdatedSnapshot = !usesSnapshot && Automatic is not null && CanReplay;
+        IsConverted = !usesSnapshot && !await TryReplayAllAsync().ConfigureAwait(false);
         if (!CanReplay)
             host.NoteCannotReplay(StateType);
         if (!IsConverted)
@@ -58,16 +71,11 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
     {
         if (Automatic is not { } snapshot || snapshot.Version != Entity.StateVersion)
             return false;
-        var isChecked = snapshot.Shape == state.Shape.Hash;
-        var isHarmless = snapshot.Shape == state.Shape.LegacyHash && state.Shape.CanLoseNothing && host.Upgrades.IsEmpty;
-        if (!isChecked && !isHarmless)
+        var isCurrent = CanReplay ? snapshot.Shape == state.ShapeAndCode : state.Shape.HasMembersOf(snapshot.Shape);
+        if (!isCurrent)
             return false;
         var bytes = await ReadAsync(snapshot).ConfigureAwait(false);
         if (Decode(bytes) is not { } value || !StateType.Holds(value.GetType()))
-            return false;
-
-        // The hash of 0.4.0 does not cover the names in the JSON.
-        if (!isChecked && !IsWrittenAs(value, bytes))
             return false;
         Entity.Value = value;
         Replays?.Begin(fresh => fresh.Value = host.Stored.Decode(bytes), bytes.Length);
@@ -106,6 +114,7 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
         if (start.Snapshot is null && host.IgnoredSnapshots is { } ignored)
             await ignored.RequireWholeHistoryAsync(journal, id).ConfigureAwait(false);
         var isErased = start.Deleted == start.Highest && start.Snapshot is null && ordinary is null;
+        NeedsSnapshot = isErased;
         if (isErased)
             Entity.Reset();
         else
@@ -126,7 +135,7 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
         }
 
         var mayHaveSameMembers = snapshot.Shape == state.Shape.LegacyHash && IsWrittenAs(old, bytes);
-        if (!mayHaveSameMembers)
+        if (!mayHaveSameMembers && !state.Shape.HasMembersOf(snapshot.Shape))
         {
             state.WarnOnce($"cannot replay its deleted events, so it uses a snapshot with other members than {StateType.Type.Name} has "
                 + "now, or from before an upgrade: keep their names in the JSON, and fill new ones in ConvertSnapshot "
@@ -180,7 +189,7 @@ internal sealed class EntityRecovery(EntityHost host, HostedState state, Journal
         {
             return host.Stored.Decode(snapshot);
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e) when (e is not (OutOfMemoryException or OperationFailedException))
         {
             host.Log.Warning("the snapshot of '{0}' cannot be read: {1}", id, e.Message);
             return null;

@@ -1,6 +1,7 @@
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
+using Actors.Replication.Operations;
 
 namespace Actors.EntityRuntime;
 
@@ -18,8 +19,9 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
 
     private long _events;
     private long _interval;
+    private long _shape;
     private bool _hasRecovered;
-    private bool _canReplay;
+    private bool _needsSnapshot;
 
     public bool IsOverdue { get; set; }
 
@@ -27,11 +29,12 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
     {
         var content = start.Snapshot?.Content ?? default;
         _events = recovery.Replayed;
-        _interval = recovery.IsConverted ? 0 : IntervalFor((long)content.Parts * Uploads.PartBytes);
-        _canReplay = recovery.CanReplay;
+        _interval = recovery.IsConverted || recovery.HasOutdatedSnapshot ? 0 : IntervalFor((long)content.Parts * Uploads.PartBytes);
+        _needsSnapshot = recovery.NeedsSnapshot;
+        _shape = recovery.NextShape;
 
         // A refused commit causes another replay, so only the first one asks for a commit.
-        IsOverdue = !_hasRecovered && _events >= Math.Max(LongReplay, _interval);
+        IsOverdue = !_hasRecovered && (recovery.HasOutdatedSnapshot || _events >= Math.Max(LongReplay, _interval));
         _hasRecovered = true;
     }
 
@@ -46,18 +49,20 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
         _events = 0;
         _interval = IntervalFor(bytes.Length);
         IsOverdue = false;
-        if (loss is not null && (_canReplay || bytes.IsEmpty))
+        if (loss is not null && _needsSnapshot)
+            throw new OperationFailedException(Outcome.Failed, $"its events were deleted, so it needs a snapshot, and {loss}");
+        if (loss is not null)
         {
             state.WarnOnce($"gets no snapshot, so its start replays more events: {loss}");
             return null;
         }
 
-        if (loss is not null)
-            state.WarnOnce($"cannot replay its deleted events, so it stores a snapshot that changes its state: {loss}");
-        replays?.Begin(loss is null ? fresh => fresh.Value = host.Stored.Decode(bytes) : null, bytes.Length);
+        HashTables.Compact(entity.Value, EntityClass.Of(entity.GetType()).Fields);
+        _needsSnapshot = false;
+        replays?.Begin(fresh => fresh.Value = host.Stored.Decode(bytes), bytes.Length);
         InvariantViolation.Require(!bytes.IsEmpty, $"the snapshot after event {last} has no bytes");
         var content = await journal.Events.StoreAsync(bytes).ConfigureAwait(false);
-        return new EntitySnapshot(last, entity.StateVersion, state.Shape.Hash, content);
+        return new EntitySnapshot(last, entity.StateVersion, _shape, content);
     }
 
     private static long IntervalFor(long bytes) => Math.Max(LeastEvents, bytes / BytesPerEvent);

@@ -42,6 +42,7 @@ internal sealed class Knobs
 
     public TaskCompletionSource Go { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    [TrustedCode]
     public void CountApply() => Interlocked.Increment(ref _applied);
 }
 
@@ -171,6 +172,11 @@ internal sealed class OrdinaryNotebook : ReceivePersistentActor
         {
             _caller = Sender;
             SaveSnapshot(string.Join('+', _lines));
+        });
+        Command<Script>(script => script.Steps == "forget", _ =>
+        {
+            _caller = Sender;
+            DeleteMessages(LastSequenceNr);
         });
         Command<Script>(script =>
         {

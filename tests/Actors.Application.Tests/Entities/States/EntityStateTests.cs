@@ -3,6 +3,7 @@ using Actors.EntityRuntime;
 using Actors.Hosting;
 using Actors.Persistence.EntityStore;
 using Actors.Replication.Operations;
+using Actors.Typed;
 
 namespace Actors.Application.Tests.Durable;
 
@@ -118,22 +119,28 @@ public sealed class EntityStateTests : NotebookTest
         Assert.Equal(990, await Book().Ask(Look));
     }
 
-    [Fact]
-    public async Task A_snapshot_of_the_former_release_stays_valid_for_a_state_that_can_lose_nothing()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_snapshot_without_a_fingerprint_costs_one_replay_even_if_the_entity_is_only_read(bool hasLegacyHash)
     {
         await StartAsync();
         var lines = await RunAsync("times 100 record #");
-        await StoreLegacySnapshotAsync<Notebook>("book-ann", (await StartOfAsync("book-ann")).Snapshot!.Content);
+        var current = (await StartOfAsync("book-ann")).Snapshot!;
+        await StoreLegacySnapshotAsync<Notebook>("book-ann", current.Content, hasLegacyHash);
         Knobs = new Knobs();
 
         await StartAsync();
+        Assert.Equal(lines, await RunAsync());
+        await Eventually.TrueAsync("it is replaced", async () => (await StartOfAsync("book-ann")).Snapshot!.Shape == current.Shape);
+        await StartAsync();
 
         Assert.Equal(lines, await RunAsync());
-        Assert.Equal(0, Knobs.Applied);
+        Assert.Equal(100, Knobs.Applied);
     }
 
     [Fact]
-    public async Task A_snapshot_of_the_former_release_is_replaced_by_the_events_for_any_other_state()
+    public async Task A_snapshot_of_the_former_release_that_has_lost_a_member_is_replaced_by_the_events()
     {
         await StartAsync<Hiding>();
         await Book().Ask(new PayIn(1, Times: 100));
@@ -146,7 +153,7 @@ public sealed class EntityStateTests : NotebookTest
     }
 
     [Fact]
-    public async Task An_entity_with_deleted_events_keeps_its_snapshots_and_warns_of_their_loss()
+    public async Task An_entity_with_deleted_events_stores_no_snapshot_that_loses_a_member_and_replays_the_later_events()
     {
         await StartAsync<OrdinaryNotebook>();
         await RunAsync("record a");
@@ -154,18 +161,47 @@ public sealed class EntityStateTests : NotebookTest
         await StartAsync<Hiding>();
 
         await Book().Ask(new PayIn(1));
+        await Book().Ask(new PayIn(1, Times: 120));
 
-        Assert.Equal(2, (await StartOfAsync("book-ann")).Snapshot?.Number);
-        await App.LogsAsync("cannot replay its deleted events, so it stores a snapshot that changes its state: Hidden.Cents");
+        Assert.Null((await StartOfAsync("book-ann")).Snapshot);
+        await App.LogsAsync("gets no snapshot, so its start replays more events: Hidden.Cents");
+        await StartAsync<Hiding>();
+        Assert.Equal(121, await Book().Ask(Look));
+    }
+
+    [Fact]
+    public async Task An_entity_with_deleted_events_keeps_a_snapshot_with_other_members_and_warns()
+    {
+        await StartAsync<OrdinaryNotebook>();
+        await RunAsync("record a");
+        await RunAsync("compact");
+        await StartAsync<Hiding>();
+        await Book().Ask(new PayIn(0));
         await StoreLegacySnapshotAsync<Notebook>("book-ann", (await StartOfAsync("book-ann")).Snapshot!.Content);
+
         await StartAsync<Hiding>();
         await Book().Ask(Look);
+
         await App.LogsAsync("uses a snapshot with other members than Hidden has now");
+    }
+
+    [Fact]
+    public async Task An_entity_whose_events_are_all_deleted_stores_nothing_without_a_whole_snapshot()
+    {
+        await StartAsync<OrdinaryNotebook>();
+        await RunAsync("record a");
+        await RunAsync("forget");
+        await StartAsync<Hiding>();
+
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => Book().Ask(new PayIn(1)));
+
+        Assert.Contains("its events were deleted, so it needs a snapshot, and Hidden.Cents", failure.Message);
+        Assert.Equal(0, await Book().Ask(Look));
     }
 
     private Task<EntityStart> StartOfAsync(string id) => Journal.Unchecked[0].Entities.ReadStartAsync(id);
 
-    private async Task StoreLegacySnapshotAsync<TEntity>(string id, Content content)
+    private async Task StoreLegacySnapshotAsync<TEntity>(string id, Content content, bool hasLegacyHash = true)
     {
         var start = await StartOfAsync(id);
         var shape = HostParts.Of(App.System).Entities.StateOf(new HostedClass("books", EntityClass.Of(typeof(TEntity)))).Shape;
@@ -174,7 +210,7 @@ public sealed class EntityStateTests : NotebookTest
             PersistenceId = System.Text.Encoding.UTF8.GetBytes(id),
             Head = start.Head,
             Highest = start.Highest,
-            Snapshot = new EntitySnapshot(start.Highest, Version: 1, shape.LegacyHash, content),
+            Snapshot = new EntitySnapshot(start.Highest, Version: 1, hasLegacyHash ? shape.LegacyHash : shape.Hash, content),
         };
         Assert.Equal(CommitResult.Stored, (await Journal.Unchecked[0].Entities.CommitAsync(id, commit)).Result);
     }
@@ -201,6 +237,7 @@ public sealed class EntityStateTests : NotebookTest
     {
         private static readonly Money Default = new();
 
+        [TrustedCode]
         protected override Money Apply(Money state, object change) => base.Apply(Default, change);
     }
 

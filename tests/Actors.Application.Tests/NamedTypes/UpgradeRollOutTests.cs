@@ -1,4 +1,6 @@
 using Actors.Application.Tests.Durable;
+using Actors.Replication;
+using Actors.Replication.Operations;
 using Akka.Cluster.Hosting;
 using Akka.Configuration;
 
@@ -50,18 +52,32 @@ public sealed class UpgradeRollOutTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_token_gets_its_reply_from_a_node_without_the_upgrade_whichever_front_end_repeats_it()
+    public async Task A_token_in_the_other_type_waits_for_a_node_with_the_upgrade_which_tells_a_repetition_from_another_request()
     {
-        await StartAsync<BarWithBothHandlers>(_ => { });
+        var host = await StartAsync<BarWithBothHandlers>(_ => { });
         var old = await FrontEndAsync(_ => { });
         var upgraded = await FrontEndAsync(BarUpgrades.All);
-
         await old.Ask(new SpendV1(1), "old first");
         await upgraded.Ask(new Spend(200), "new first");
 
-        Assert.Equal(Tab.Of(1), await upgraded.Ask(new Spend(100), "old first"));
-        Assert.Equal(Tab.Of(1, 2), await old.Ask(new SpendV1(2), "new first"));
+        await Task.WhenAll(RequireWaitAsync(upgraded, new Spend(900), "old first"), RequireWaitAsync(old, new SpendV1(9), "new first"));
+
+        await StartAsync<BarWithBothHandlers>(BarUpgrades.All);
+        await _cluster.StopAsync(host);
+        Assert.Equal(Tab.Of(1), await upgraded.Ask(new Spend(100), "old first", DiaryApp.Patience));
+        Assert.Equal(Tab.Of(1, 2), await old.Ask(new SpendV1(2), "new first", DiaryApp.Patience));
+        Assert.Equal(Outcome.TokenReused, (await FailureOfAsync(upgraded, new Spend(900), "old first")).Outcome);
+        Assert.Equal(Outcome.TokenReused, (await FailureOfAsync(old, new SpendV1(9), "new first")).Outcome);
         Assert.Equal(Tab.Of(1, 2), await old.Ask(Order.Look));
+
+        static Task<OperationFailedException> FailureOfAsync(EntityRef bar, IRequest<Tab> request, string token) =>
+            Assert.ThrowsAsync<OperationFailedException>(() => bar.Ask(request, token));
+
+        static async Task RequireWaitAsync(EntityRef bar, IRequest<Tab> request, string token)
+        {
+            var failure = await Assert.ThrowsAsync<Akka.Actor.AskTimeoutException>(() => bar.Ask(request, token, TimeSpan.FromSeconds(3)));
+            Assert.Contains("only a node with the Upgrade can compare them", failure.Message, StringComparison.Ordinal);
+        }
 
         async Task<EntityRef> FrontEndAsync(Action<ActorsBuilder> upgrades)
         {

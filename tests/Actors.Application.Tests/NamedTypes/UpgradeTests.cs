@@ -85,12 +85,12 @@ public sealed class UpgradeTests : NotebookTest
         await RequireReuseAsync(new SpendV1(4), "new first");
         await RequireReuseAsync(new Spend(400), "old first");
         await RequireReuseAsync(new SpendV1(4), "before");
+        await RequireReuseAsync(new Spend(400), "before");
         await RequireReuseAsync(Order.Look, "before");
         Assert.Equal(Tab.Of(1), await Book().Ask(new Spend(100), "before"));
 
         await StartAsync<OldBar>();
         Assert.Equal(Tab.Of(1, 2), await Book().Ask(new SpendV1(2), "old first"));
-        Assert.Equal(Tab.Of(1, 2, 3), await Book().Ask(new SpendV1(3), "new first"));
         await RequireReuseAsync(new SpendV1(4), "old first");
         Assert.Equal(Tab.Of(1, 2, 3), await Book().Ask(Order.Look));
 

@@ -46,6 +46,7 @@ internal sealed record EntityRequest : EntityMessage
         SecondAlias = 9,
         First = 10,
         FormerType = 11,
+        TokenKey = 12,
     }
 
     public RequestId Id { get; set; }
@@ -67,6 +68,9 @@ internal sealed record EntityRequest : EntityMessage
 
     /// <summary>With a token of the caller, <see cref="RequestLineage.FormerTypesOf"/>. The entity's node may lack the upgrades.</summary>
     public List<long>? FormerTypes { get; set; }
+
+    /// <summary>With a token of the caller, <see cref="SealedRequest.KeyOf"/>.</summary>
+    public ReadOnlyMemory<byte> TokenKey { get; set; }
 
     /// <summary>True for a repetition, and with a token of the caller. Even a read or a refusal is stored then.</summary>
     public bool NeedsReceipt { get; set; }
@@ -97,6 +101,7 @@ internal sealed record EntityRequest : EntityMessage
                 case Field.First: request.First = FirstAsk.Decode(field.Bytes()); break;
                 case Field.CanonicalFingerprint: request.CanonicalFingerprint = field.Int64(); break;
                 case Field.FormerType: (request.FormerTypes ??= []).Add(field.Int64()); break;
+                case Field.TokenKey: request.TokenKey = field.Bytes(); break;
                 case Field.Context: request.Context = CallerContext.Parse(field.Text()); break;
                 case Field.Caller: (request.Callers ??= []).Add(field.Text()); break;
             }
@@ -124,6 +129,8 @@ internal sealed record EntityRequest : EntityMessage
             fields.Int64((int)Field.CanonicalFingerprint, canonical);
         foreach (var former in CollectionsMarshal.AsSpan(FormerTypes))
             fields.Int64((int)Field.FormerType, former);
+        if (!TokenKey.IsEmpty)
+            fields.Bytes((int)Field.TokenKey, TokenKey.Span);
         if (Context.Json.Length > 0)
             fields.Text((int)Field.Context, Context.Json);
         foreach (var caller in CollectionsMarshal.AsSpan(Callers))
@@ -200,7 +207,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
     /// <summary>With a token, <see cref="RequestFingerprint.OfContext"/>. A receipt without it answers each context.</summary>
     public long? ContextFingerprint { get; set; }
 
-    /// <summary>With a token of the caller. The receipts of 0.5.0 lack it.</summary>
+    /// <summary>Only in a receipt with a token of the caller. Those of 0.5.0 lack it.</summary>
     public RequestLineage? Lineage { get; set; }
 
     /// <summary>For a receipt with an alias, the id of the request that has stored it.</summary>

@@ -182,7 +182,9 @@ internal sealed class RegionClient(
 
         if (!string.IsNullOrEmpty(mode.Token))
         {
-            first.Id = RequestId.OfToken(Encoding.UTF8.GetBytes(mode.Token));
+            var token = Encoding.UTF8.GetBytes(mode.Token);
+            first.Id = RequestId.OfToken(token);
+            first.TokenKey = SealedRequest.KeyOf(token);
             first.Alias = null;
             first.NeedsReceipt = true;
             first.CanonicalFingerprint = codec.CanonicalFingerprintOf(request);

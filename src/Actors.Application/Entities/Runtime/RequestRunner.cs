@@ -69,7 +69,7 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
 
     /// <summary>Null when the request has not run before.</summary>
     private EntityAnswer? FirstAnswer(
-        EntityRequest call, long? canonical, long? canonicalAsSent, RequestLineage? lineage, ReceiptLookup lookup)
+        EntityRequest call, object request, long? canonical, long? canonicalAsSent, RequestLineage? lineage, ReceiptLookup lookup)
     {
         const string TooOld = "the call is older than its receipt would be, so it may have counted: check the caller's clock";
         if (lookup.Answer.IsEmpty)
@@ -81,8 +81,24 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
             return EntityAnswer.Of(Outcome.TokenReused, EntityAnswer.TokenReuse);
         var hasSameBytes = first.Fingerprint == RequestFingerprint.OfPayload(call);
         var hasSameValues = first.CanonicalFingerprint is { } stored && (stored == canonical || stored == canonicalAsSent);
-        var isOtherVersion = lineage?.IsOtherVersionOf(first.Lineage) is true;
-        return hasSameBytes || hasSameValues || isOtherVersion ? first : EntityAnswer.Of(Outcome.TokenReused, EntityAnswer.TokenReuse);
+        var isOtherVersion = first.Lineage is not null && lineage?.IsOtherVersionOf(first.Lineage) is true;
+        var isSame = hasSameBytes || hasSameValues || (isOtherVersion && IsSameAfterUpgrades(request, call, first.Lineage!));
+        return isSame ? first with { Lineage = null } : EntityAnswer.Of(Outcome.TokenReused, EntityAnswer.TokenReuse);
+    }
+
+    /// <exception cref="OperationFailedException">This node lacks the upgrade, so the call must wait for one that has it.</exception>
+    private bool IsSameAfterUpgrades(object request, EntityRequest call, RequestLineage first)
+    {
+        const string LacksUpgrade = "the token was used for another version of this request, and only a node with the Upgrade can "
+            + "compare them: finish the roll-out, or check the entity's state";
+        var upgrades = entity.Host.Upgrades;
+        var messages = entity.Host.Messages;
+        var newest = upgrades.ToNewest(request);
+        if (!first.LeadsTo(newest.GetType(), upgrades))
+            throw new OperationFailedException(Outcome.Unknown, LacksUpgrade);
+        if (messages.Read(SealedRequest.Open(first.Sealed, call)) is not { } earlier)
+            return false;
+        return messages.CanonicalFingerprintOf(newest) is { } own && own == messages.CanonicalFingerprintOf(upgrades.ToNewest(earlier));
     }
 
     // An erasure cannot find the receipts of calls, so they keep their answers until they expire or are purged.
@@ -128,7 +144,7 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
             var lookup = await entity.Journal.FindReceiptAsync(entity.Address.PersistenceId, call.Id).ConfigureAwait(false);
             if (!entity.Confirm(lookup.Version))
                 return null;
-            if (FirstAnswer(call, canonical, canonicalAsSent, lineage, lookup) is { } first)
+            if (FirstAnswer(call, request, canonical, canonicalAsSent, lineage, lookup) is { } first)
                 return first;
         }
 
@@ -157,7 +173,7 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
             return decision.Answer;
         decision.Changes.Commit.Trace = meter.Next;
         decision.Answer.CanonicalFingerprint = canonical;
-        decision.Answer.Lineage = lineage;
+        decision.Answer.Lineage = lineage is null ? null : lineage with { Sealed = SealedRequest.Of(call!) };
         if (call?.Alias is not null)
         {
             decision.Changes.Commit.Alias = call.Alias;
@@ -178,6 +194,7 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
                 answer.ContextFingerprint = RequestFingerprint.OfContext(call.Context);
             changes.Commit.Request = call.Id;
             changes.Commit.Answer = answer.Encode();
+            answer.Lineage = null;
         }
 
         try

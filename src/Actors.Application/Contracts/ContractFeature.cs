@@ -110,9 +110,10 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
         Gate.LaterMembers = new LaterMembers(Own, _parts.System.Name, () => node.Metadata);
         PartialReads.LaterMembers = Gate.LaterMembers;
         var plugins = new PluginSettings(_parts.System.Settings.Config);
+        List<string> journals = [.. plugins.Ids.Select(plugins.GroupOf).Distinct().SelectMany(plugins.NamesOf)];
         _admission = new ContractAdmission(node, _parts.System.Name, Own, Names, Gate)
         {
-            FindUnrecorded = new NamesInJournal(node, declared, plugins.NamesOf(plugins.GroupOf(PluginSettings.DefaultJournal))).FindAsync,
+            FindUnrecorded = new NamesInJournal(node, _parts.System.Name, declared, journals).FindAsync,
         };
         if (await _admission.RunAsync(stop).ConfigureAwait(false) is { } refusal)
             Refuse(refusal);

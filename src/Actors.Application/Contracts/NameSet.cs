@@ -54,8 +54,8 @@ internal sealed class NameSet(string program, Schema own, IReadOnlySet<string> c
     public string? WhyOrphaned(List<KeptContract> kept, RootCopy? cluster = null, NodeId node = default, List<SchemaPart>? found = null)
     {
         var recorded = kept.Where(each => each.Name == RowName).SelectMany(each => SchemaText.Read(each.Shape)[0].Schema.Parts).ToList();
-        var groups = recorded.Count > 0 ? [] : GroupsOfContracts(kept, cluster, node);
-        var earlier = recorded.Concat(groups).Concat(found ?? []).Concat(CollectionsOfContracts(kept)).Where(part => !IsDeleted(part));
+        var ofLastRelease = recorded.Count > 0 ? [] : GroupsOfContracts(kept, cluster, node).Concat(Counters());
+        var earlier = recorded.Concat(ofLastRelease).Concat(found ?? []).Concat(CollectionsOfContracts(kept)).Where(part => !IsDeleted(part));
         var lines = Compare([.. earlier], new SchemaPart(RowName, own)).Distinct().ToList();
         return lines.Count == 0 ? null : string.Join("; ", lines);
 
@@ -98,6 +98,10 @@ internal sealed class NameSet(string program, Schema own, IReadOnlySet<string> c
         var name = Prefix + SchemaText.Escape(program);
         return new KeptContract(application, name, SchemaText.Write(new SchemaPart(name, names)));
     }
+
+    // A counter has no contract, so each one may have served in 0.5.0.
+    private IEnumerable<SchemaPart> Counters() => own.Parts.Where(part => part.Schema.Kind is Collections)
+        .Select(machine => PartOf(machine.Name, Collections, machine.Schema.Parts.Where(part => part.Schema.Kind is "counter")));
 
     // A group that this node does not hold may be that of another program. A group that is gone gets the kind of a new one.
     private IEnumerable<SchemaPart> GroupsOfContracts(IEnumerable<KeptContract> kept, RootCopy? cluster, NodeId node)

@@ -1,14 +1,18 @@
+using Actors.Backups;
 using Actors.Clustering;
 using Actors.Contracts;
+using Actors.EntityRuntime;
 using Actors.Membership;
 using Actors.Persistence;
 using Actors.Replication;
+using Actors.Typed;
+using Actors.Typed.RoundTrips;
 
 namespace Actors;
 
-/// <summary>Finds the entities and projections that have data in the default journal. Release 0.5.0 has not recorded their names.</summary>
-/// <param name="groups">The groups of that journal.</param>
-internal sealed class NamesInJournal(ClusterNode node, ActorsBuilder declared, IReadOnlyList<string> groups)
+/// <summary>Finds the entities and projections that have data in the journals. Release 0.5.0 has not recorded their names.</summary>
+/// <param name="groups">The groups of all journals.</param>
+internal sealed class NamesInJournal(ClusterNode node, string application, ActorsBuilder declared, IReadOnlyList<string> groups)
 {
     /// <summary>The search skips all further ids of an entity, but must read those of ordinary actors.</summary>
     private const int MaxPages = 200;
@@ -43,7 +47,7 @@ internal sealed class NamesInJournal(ClusterNode node, ActorsBuilder declared, I
             }
         }
 
-        return found;
+        return [.. found, .. NeverUsed(found, ContractAdmission.KeptIn(copy, application))];
     }
 
     private static SchemaPart EntityOf(string name, string? format) =>
@@ -52,7 +56,45 @@ internal sealed class NamesInJournal(ClusterNode node, ActorsBuilder declared, I
     private static async Task<string> OwnerOfAsync(JournalClient client, string id) =>
         (await StreamQueries.ReadOwnersAsync(client, [id]).ConfigureAwait(false))[0];
 
-    private static async Task<List<SchemaPart>> FindEntitiesAsync(JournalClient client)
+    /// <summary>The types that its <c>Apply</c> and the callees take or test for.</summary>
+    private static List<Type> TypesInApplyOf(EntityClass entity)
+    {
+        var walk = new CodeWalk(entity.Type, entity.State.Type);
+        var code = walk.From(walk.Overrides("Apply"), follows: _ => true);
+        var tested = code.SelectMany(method => method.Instructions).Select(each => each.Operand).OfType<Type>();
+        var taken = code.SelectMany(method => method.Method.GetParameters()).Select(parameter => parameter.ParameterType);
+        return [.. tested.Concat(taken).Distinct().Where(type => !StateFields.IsOfPlatform(type))];
+    }
+
+    // An entity without data may have served all along. It is a renamed one only if it applies stored events that no other explains.
+    private IEnumerable<SchemaPart> NeverUsed(List<SchemaPart> found, IEnumerable<KeptContract> kept)
+    {
+        var names = kept.Where(each => each.StoredIn is StoredIn.Events).Select(each => each.Name).ToHashSet();
+        var stored = declared.Codec.Declared!.Types.Where(named => names.Contains(SchemaText.Escape(named.Name)))
+            .Select(named => named.Type).ToList();
+        var byData = declared.Durable.Values.ToLookup(own => found.Exists(part => part.Name == own.Name && IsEntity(part)));
+        var unexplained = stored.Except(byData[true].SelectMany(EventsOf)).ToList();
+        return byData[false].Where(own => !EventsOf(own).Intersect(unexplained).Any()).Select(own => EntityOf(own.Name, own.Format));
+
+        static bool IsEntity(SchemaPart part) => part.Schema.Kind is NameSet.Entity;
+
+        IEnumerable<Type> EventsOf(HostedClass own) =>
+            from applied in TypesInApplyOf(own.Class)
+            from type in stored
+            where declared.Upgrades.ChainFrom(type).Any(version => UnionType.Holds(applied, version))
+            select type;
+    }
+
+    private string? FormatOf(string owner, string persistenceId, string id)
+    {
+        // The id may also appear in the rest of the format.
+        if (declared.Durable.TryGetValue(owner, out var own) && own.PersistenceIdOf(id) == persistenceId)
+            return own.Format;
+        var place = persistenceId.LastIndexOf(id, StringComparison.Ordinal);
+        return place < 0 ? null : persistenceId[..place] + PersistenceIdAttribute.Placeholder + persistenceId[(place + id.Length)..];
+    }
+
+    private async Task<List<SchemaPart>> FindEntitiesAsync(JournalClient client)
     {
         Dictionary<string, string?> formats = [];
         var after = "";
@@ -64,8 +106,7 @@ internal sealed class NamesInJournal(ClusterNode node, ActorsBuilder declared, I
             foreach (var (id, owner) in ids.Zip(owners).Where(each => each.Second is not "" && !formats.ContainsKey(each.Second)))
             {
                 var head = (await client.Entities.ReadStartAsync(id).ConfigureAwait(false)).Head;
-                var place = id.LastIndexOf(head.Id, StringComparison.Ordinal);
-                formats[owner] = place < 0 ? null : id[..place] + PersistenceIdAttribute.Placeholder + id[(place + head.Id.Length)..];
+                formats[owner] = FormatOf(owner, id, head.Id);
             }
 
             if (!page.HasMore)

@@ -122,6 +122,8 @@ public sealed class ContractRuleTests
         ["a collection that is given up"] = (
             [Machine("""List<int>("a")"""), "[ContractChange(GivesUp = \"a\")]" + Machine("""List<int>("b")""")], null),
         ["a removed collection, and a new counter"] = ([Machine("""List<int>("a")"""), Machine("""Counter("b")""")], null),
+        ["a counter that has served in place of a list"] = (
+            [Machine("""List<int>("a")"""), Machine("""Counter("a")"""), Machine("""Counter("a")""")], null),
         ["a rollback of a new collection"] = (
             [Machine("""List<int>("a")"""), Machine("""List<int>("b")"""), Machine("""List<int>("a")""")], null),
         ["a new last value of an enum"] = (["enum K { In, Out } record T(K K);", "enum K { In, Out, Fee } record T(K K);"], null),

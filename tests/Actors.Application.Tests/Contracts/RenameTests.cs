@@ -144,6 +144,38 @@ public sealed class RenameTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_program_that_has_served_without_recorded_names_starts_again_beside_the_data_of_removed_parts()
+    {
+        const string Coupons = """
+            [Name("coupon-used")] public record Used;
+            public class Coupon : Entity<Balance>
+            {
+                protected override Balance Apply(Balance state, object change) => change is Used ? new(1) : state;
+            }
+            public class OldPurse
+            """;
+        await UseAsync(Release(), times: 1, forgetsNewRows: true);
+
+        var unused = Release("public class OldPurse", Coupons, "AddEntity<Wallet>(\"wallets\"", "AddEntity<Coupon>(\"coupons\"");
+
+        await RequireAdmittedAsync(unused);
+    }
+
+    [Fact]
+    public async Task Unrecorded_ids_keep_their_format_although_an_id_also_appears_in_its_suffix()
+    {
+        const string Others = """.AddTopic<string>("news").AddEntity<Other>("others", shards: 2)""";
+        var release = Release(
+            "public class Wallet", "[PersistenceId(\"{id}-annual\")] public class Wallet",
+            "public class OldPurse", "[PersistenceId(\"a-{id}\")] public class Other : Wallet; public class OldPurse",
+            ".AddTopic<string>(\"news\")", Others,
+            "return Mails.Sent;", "return await all.GetService<Entities<Other>>()[\"x\"].Ask(new Deposit(1));");
+        await UseAsync(release, times: 1, forgetsNewRows: true);
+
+        await RequireAdmittedAsync(release);
+    }
+
+    [Fact]
     public void A_file_of_contracts_refuses_each_new_name_for_old_data_and_takes_a_plain_removal()
     {
         var file = Path.GetTempFileName();
@@ -204,6 +236,14 @@ public sealed class RenameTests : IAsyncLifetime, IAsyncDisposable
             ContractRows.In(copy).Where(kept => forgetsNewRows && kept.Name.Contains('#')).Select(ContractRows.TombstoneOf));
         await _cluster.StopAsync(node);
         return sent;
+    }
+
+    private async Task RequireAdmittedAsync(Assembly release)
+    {
+        var node = await StartAsync(release);
+        var opened = HostParts.Of(node.System).Plan.ContractGate!.Opened;
+        await Task.WhenAny(opened, Task.Delay(DiaryApp.Patience, node.Web.Lifetime.ApplicationStopping));
+        Assert.True(opened.IsCompleted, (await MixedCluster.HealthAsync(node, "contracts")).Description);
     }
 
     private async Task RequireRefusedAsync(Assembly release, params string[] lines)

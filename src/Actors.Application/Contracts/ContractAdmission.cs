@@ -28,7 +28,7 @@ internal sealed class ContractAdmission(
 
     // The rows of names and examples have no contract, and so no defaults.
     private KeptContract AddDefaults(KeptContract row) => own.FirstOrDefault(contract => contract.Text == row.Shape) is { } described
-        ? row with { Defaults = ContractDefaults.Of(described.Root.Schema) }
+        ? row with { Defaults = ContractDefaults.Of(described) }
         : row;
 
     public static IEnumerable<KeptContract> KeptIn(RootCopy copy, string application) =>
@@ -90,9 +90,9 @@ internal sealed class ContractAdmission(
                 var copy = await table.ReadAsync().ConfigureAwait(false);
                 if (ContractRows.MayBeRestored(copy))
                     return new Verdict();
-                if (Contract.WhyMisread(own, KeptIn(copy, application)) is { } refusal)
-                    return new Verdict(Refusal: refusal);
                 List<KeptContract> kept = [.. KeptIn(copy, application)];
+                if (Contract.WhyMisread(own, kept) is { } refusal)
+                    return new Verdict(Refusal: refusal);
                 var found = LacksNames(copy, kept) ? await FindUnrecorded(copy).ConfigureAwait(false) : null;
                 if (names.WhyOrphaned(kept, copy, node.Id, found) is { } orphans)
                     return new Verdict(Refusal: orphans);

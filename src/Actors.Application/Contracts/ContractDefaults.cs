@@ -1,63 +1,40 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Actors.Contracts;
 
-/// <summary>Writes <see cref="Backups.KeptContract.Defaults"/>.</summary>
+/// <summary>Writes <see cref="Backups.KeptContract.Defaults"/>. Unlike an example, it also has the defaults that code computes.</summary>
 internal static class ContractDefaults
 {
     /// <summary>So much fits a row of the metadata group beside the largest schema.</summary>
     private const int MaxBytes = 4 << 10;
 
-    public static string Of(Schema root)
+    public static string Of(Contract contract)
     {
         var agreed =
-            from schema in Within(root)
-            let members = schema.Parts.Select(part => part.Property).OfType<JsonPropertyInfo>().ToList()
-            let blank = members is [var first, ..] ? BlankOf(schema.Type!, first.Options) : null
-            from member in members
-            group DefaultOf(member, blank) by member.Name into ofName
+            from owner in contract.Root.Schema.Within()
+            from member in owner.Parts
+            where member.Property is not null
+            group DefaultOf(member.Property!, contract.Reader!.ReadWithout(owner, member)) by member.Name into ofName
             where ofName.All(json => json is not null && json == ofName.First())
             select $"{JsonSerializer.Serialize(ofName.Key)}:{ofName.First()}";
         var bytes = 0;
         return $"{{{string.Join(',', agreed.TakeWhile(member => (bytes += Encoding.UTF8.GetByteCount(member) + 1) < MaxBytes))}}}";
     }
 
-    private static List<Schema> Within(Schema root)
+    /// <summary>Null when it is not known. A class that refuses all examples still shows the defaults of its parameters.</summary>
+    private static string? DefaultOf(JsonPropertyInfo member, Reading? absent)
     {
-        List<Schema> schemas = [root];
-        HashSet<Schema> seen = [root];
-        for (var next = 0; next < schemas.Count; next++)
-            schemas.AddRange([.. schemas[next].Parts.Select(part => part.Schema).Where(seen.Add)]);
-        return schemas;
-    }
-
-    /// <summary>What JSON reads from an object without members. Null when the type refuses that.</summary>
-    private static object? BlankOf(Type type, JsonSerializerOptions options)
-    {
+        if (absent?.Json is JsonObject json && json.ContainsKey(member.Name))
+            return ExampleValues.TextOf(json[member.Name]);
+        if (member is not { AssociatedParameter: { HasDefaultValue: true } parameter })
+            return null;
+        var options = member.CustomConverter is { } converter ? new(member.Options) { Converters = { converter } } : member.Options;
         try
         {
-            return JsonSerializer.Deserialize("{}"u8, type, options);
-        }
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            return null;
-        }
-    }
-
-    private static JsonSerializerOptions OptionsOf(JsonPropertyInfo member) =>
-        member.CustomConverter is { } converter ? new(member.Options) { Converters = { converter } } : member.Options;
-
-    /// <summary>Null when it is not known.</summary>
-    private static string? DefaultOf(JsonPropertyInfo member, object? blank)
-    {
-        if (blank is null && member.AssociatedParameter is not { HasDefaultValue: true })
-            return null;
-        try
-        {
-            var value = blank is null ? member.AssociatedParameter!.DefaultValue : member.Get!(blank);
-            return JsonSerializer.Serialize(value, member.PropertyType, OptionsOf(member));
+            return JsonSerializer.Serialize(parameter.DefaultValue, member.PropertyType, options);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

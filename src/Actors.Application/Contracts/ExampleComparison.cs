@@ -43,7 +43,7 @@ internal sealed class ExampleComparison(ExampleReader reader, Conflicts conflict
             return;
         if (kept.Example?.Computed?.Contains(added.Name) is true)
             conflicts.AddDoubt(site, $"{site} would read what was stored for a computed member: give it another name");
-        else if (conflicts.MayRunBeside && ExampleRecorder.WhyNoDefault(added.Property!, ReadWithout(owner, added)) is { } why)
+        else if (conflicts.MayRunBeside && ExampleRecorder.WhyNoDefault(added.Property!, reader.ReadWithout(owner, added)) is { } why)
             conflicts.AddDoubt(site, $"stored values lack {site}, and {why}");
         if (conflicts.MayRunBeside && kept.Example?.RefusesUnknown is true)
             conflicts.AddDoubt(site, $"{site} is new, and old nodes refuse unknown members: first release a type that skips them");
@@ -78,11 +78,9 @@ internal sealed class ExampleComparison(ExampleReader reader, Conflicts conflict
     private static string? FindShifted(string?[] before, string?[] now) =>
         before.Where((name, place) => name is not null && now.Contains(name) && now.ElementAtOrDefault(place) != name).FirstOrDefault();
 
-    private Reading? ReadWithout(Schema owner, SchemaPart member) => reader.ReadObject(owner, json => json.Remove(member.Name));
-
     private bool RequireOptional(Schema owner, SchemaPart member, ChangeSite site)
     {
-        var isRequired = member.IsRequired || ReadWithout(owner, member)?.Failure is not null;
+        var isRequired = member.IsRequired || reader.ReadWithout(owner, member)?.Failure is not null;
         if (isRequired)
             conflicts.AddLoss(site, $"{KeyedGroup.TextOf(site.Owner)} requires {site.Name}, which stored values lack", "give it a default");
         return !isRequired;

@@ -60,6 +60,8 @@ internal sealed class ExampleReader(ValueShapes shapes, Type root)
         return Read(json, owner.Type!, owner.Type!);
     }
 
+    public Reading? ReadWithout(Schema owner, SchemaPart member) => ReadObject(owner, json => json.Remove(member.Name));
+
     public static JsonNode? Emptied(JsonNode? value, SchemaPart part) => ExampleValues.Replace(value, part.Schema, _ => new JsonObject());
 
     private static string Unquoted(JsonNode? value) => ExampleValues.TextOf(value).Replace("\"", "", StringComparison.Ordinal);

@@ -112,13 +112,12 @@ internal sealed class ExampleRecorder(ExampleReader reader)
     {
         var names = (member.AttributeProvider as MemberInfo)?.GetCustomAttribute<TupleElementNamesAttribute>()?.TransformNames;
         example = example with { Tuple = names?.ToArray(), MayBeLeftOut = StructDefaults.MayBeLeftOut(member) };
-        if (ReadWithout() is not { Value: { } read, Json: { } json } || !json.AsObject().ContainsKey(part.Name))
+        if (reader.ReadWithout(owner, part) is not { Value: { } read, Json: { } json } || !json.AsObject().ContainsKey(part.Name))
             return example with { DefaultVaries = true };
         if (member.Get!(read) is not { } value || IsBlank(value))
             return example;
-        var varies = MayBeComputed(member, value) || !JsonNode.DeepEquals(json[part.Name], ReadWithout()?.Json?[part.Name]);
+        var again = reader.ReadWithout(owner, part)?.Json?[part.Name];
+        var varies = MayBeComputed(member, value) || !JsonNode.DeepEquals(json[part.Name], again);
         return varies ? example with { DefaultVaries = true } : example with { Default = ExampleReader.Emptied(json[part.Name], part) };
-
-        Reading? ReadWithout() => reader.ReadObject(owner, whole => whole.Remove(part.Name));
     }
 }

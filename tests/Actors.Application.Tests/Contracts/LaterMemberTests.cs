@@ -74,7 +74,8 @@ public sealed class LaterMemberTests : IAsyncLifetime
         [JsonDerivedType(typeof(Card), "card")/*, JsonDerivedType(typeof(Cash), "cash")*/] public record Payment;
         public record Card(int Number/*, string Bank = "own"*/) : Payment;
         public record Cash : Payment;
-        public record Root(List<Line> Lines, Dictionary<string, Line> ByName, Payment Payment, Open Open/*, int? Limit = 10*/)
+        public record Mail(string To/*, int Tries = 3*/) { public string To { get; } = To.Contains('@') ? To : throw new Exception(); }
+        public record Root(List<Line> Lines, Dictionary<string, Line> ByName, Payment Payment, Open Open, Mail Mail/*, int? Limit = 10*/)
         {
             /*public int Computed => 1;*/
         }
@@ -98,6 +99,7 @@ public sealed class LaterMemberTests : IAsyncLifetime
     [Theory, Gate]
     [InlineData("""{"Limit":10,"Computed":1,"Lines":[{"Count":1,"Active":true}],"Payment":{"$type":"card","Bank":"own"}}""", null)]
     [InlineData("""{"Open":{"New":1},"Unrecorded":1}""", null)]
+    [InlineData("""{"Mail":{"To":"a@b","Tries":3}}""", null)]
     [InlineData("""{"Limit":null}""", "the member Limit")]
     [InlineData("""{"Lines":[{"Active":true},{"Active":false}]}""", "the member Active")]
     [InlineData("""{"ByName":{"a":{"Count":1},"b":{"Active":false}}}""", "the member Active")]
@@ -114,7 +116,7 @@ public sealed class LaterMemberTests : IAsyncLifetime
         Assert.Null(WhyPartial([old], KeptOf(old), KeptOf(next) with { Defaults = null }));
 
         static KeptContract KeptOf(Contract contract) =>
-            contract.KeptFor("shop") with { Defaults = ContractDefaults.Of(contract.Root.Schema) };
+            contract.KeptFor("shop") with { Defaults = ContractDefaults.Of(contract) };
 
         string? WhyPartial(Contract[] own, params KeptContract[] recorded)
         {

@@ -111,6 +111,11 @@ internal sealed class CodeWalk(Type owner, Type? state = null)
         return targets.Where(target => IsOfApplication(target.DeclaringType)).Select(Bounded);
     }
 
+    /// <summary>The application's overrides of <c>ToString</c> that a library may call for an instruction.</summary>
+    public IEnumerable<MethodBase> FormattersOf(IlInstruction instruction) => LibraryCalls.FormattedBy(instruction)
+        .SelectMany(type => Dispatch(typeof(object).GetMethod(nameof(ToString))!, type))
+        .Where(target => IsOfApplication(target.DeclaringType));
+
     /// <summary>The constructors that can give a field of the application its first value, cut after each field.</summary>
     public IEnumerable<(MethodBase Constructor, List<IlInstruction> Code)> InitializersAround(FieldInfo field)
     {

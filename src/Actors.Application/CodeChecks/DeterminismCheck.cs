@@ -1,5 +1,7 @@
 using System.CodeDom.Compiler;
 using System.Reflection;
+using System.Reflection.Emit;
+using System.Runtime.CompilerServices;
 using Actors.Typed;
 using Actors.Typed.RoundTrips;
 
@@ -7,11 +9,14 @@ namespace Actors;
 
 /// <summary>Finds code that must not run again or elsewhere: clocks, random numbers, new ids, and writes to shared objects.</summary>
 /// <remarks>The <i>origin</i> of a value is the static field or the service through which the code has reached it; usually null.</remarks>
-internal sealed class DeterminismCheck(CodeWalk walk)
+/// <param name="aliases">The fields in which an earlier pass has seen a value with an origin being stored.</param>
+/// <param name="used">Null follows each implementation of an interface.</param>
+internal sealed class DeterminismCheck(CodeWalk walk, Dictionary<FieldInfo, FieldInfo> aliases, UsedImplementations? used)
 {
     /// <summary>The origins of the results, by the method and the arguments that have one.</summary>
     private readonly Dictionary<(MethodBase Method, string Shared, bool IsInitializer), FieldInfo?> _results = [];
 
+    private readonly Dictionary<FieldInfo, FieldInfo> _stored = [];
     private readonly HashSet<FieldInfo> _initialized = [];
     private readonly HashSet<string> _constructed = [];
     private readonly List<string> _effects = [];
@@ -24,9 +29,11 @@ internal sealed class DeterminismCheck(CodeWalk walk)
     /// <param name="cure">Follows the calls, with what they cause and what to do.</param>
     public static IEnumerable<string> FlawsOf(CodeWalk walk, IEnumerable<MethodBase> roots, string cure)
     {
-        var check = new DeterminismCheck(walk);
-        foreach (var root in roots.Where(root => walk.IsOfApplication(root.DeclaringType)))
-            check.Visit(root, arguments: []);
+        var check = new DeterminismCheck(walk, aliases: [], used: null).VisitAll(roots);
+        if (check._stored.Count > 0)
+            check = new DeterminismCheck(walk, check._stored, used: null).VisitAll(roots);
+        if (check._effects.Count + check._casts.Count > 0)
+            check = new DeterminismCheck(walk, check._stored, new UsedImplementations(walk)).VisitAll(roots);
         if (check._effects.Count > 0)
             yield return $"{string.Join(" and ", check._effects.Distinct())}, {cure}, or vouch for the method with [TrustedCode]";
         foreach (var method in check._casts.Distinct())
@@ -46,6 +53,22 @@ internal sealed class DeterminismCheck(CodeWalk walk)
         ? $"new {callee.DeclaringType!.Name}()"
         : CodeWalk.NameOf(callee);
 
+    /// <summary>The field or property that an instruction loads or stores, as the source names it.</summary>
+    private static string? MemberOf(IlInstruction each, string kind, string accessor) => each.Operand switch
+    {
+        FieldInfo field when each.Kind == kind => field.Name,
+        MethodInfo { IsStatic: false } method when each.Callee is not null && method.Name.StartsWith(accessor, StringComparison.Ordinal) =>
+            method.Name[accessor.Length..],
+        _ => null,
+    };
+
+    private DeterminismCheck VisitAll(IEnumerable<MethodBase> roots)
+    {
+        foreach (var root in roots.Where(root => walk.IsOfApplication(root.DeclaringType)))
+            Visit(root, arguments: []);
+        return this;
+    }
+
     private FieldInfo? Visit(MethodBase method, FieldInfo?[] arguments)
     {
         var key = (method, string.Concat(arguments.Select(origin => origin is null ? '-' : '+')).TrimEnd('-'), _isInInitializer);
@@ -57,6 +80,9 @@ internal sealed class DeterminismCheck(CodeWalk walk)
     private FieldInfo? Scan(MethodBase method, List<IlInstruction> code, FieldInfo?[] arguments)
     {
         Dictionary<IlInstruction, FieldInfo?> origins = [];
+
+        // The members that have just got an object of their own, as in 'state.Lines = [.. state.Lines]'.
+        HashSet<string> renewed = [];
         foreach (var each in code)
         {
             var inputs = Array.ConvertAll(each.Inputs, OriginOf);
@@ -66,7 +92,16 @@ internal sealed class DeterminismCheck(CodeWalk walk)
             if (loaded is not null && !LibraryCalls.IsOnlyReported(each))
                 VisitInitializer(loaded);
             var origin = VisitTargets(each, inputs) ?? PassedOn(each, inputs.FirstOrDefault());
-            origins[each] = each.Kind is "ldarg" ? arguments.ElementAtOrDefault(each.Slot) : origin;
+            var isRenewed = MemberOf(each, "ldfld", "get_") is { } member && inputs[0] is null && renewed.Contains(member);
+            if (!isRenewed)
+                origins[each] = each.Kind is "ldarg" ? arguments.ElementAtOrDefault(each.Slot) : origin;
+            if (LibraryCalls.ItemVariableOf(each) is { } variable)
+                origins[variable] = inputs[0];
+            NoteAlias(method, each, inputs);
+            if (aliases.Count > 0 && inputs is [_, null] && MemberOf(each, "stfld", "set_") is { } assigned)
+                renewed.Add(assigned);
+            if (each.Code.FlowControl is FlowControl.Branch or FlowControl.Return)
+                renewed.Clear();
         }
 
         return OriginOf([.. code.Where(each => each.Kind is "ret")]);
@@ -79,8 +114,20 @@ internal sealed class DeterminismCheck(CodeWalk walk)
         }
     }
 
+    // A 'with' may replace each member that its constructor has copied.
+    private void NoteAlias(MethodBase method, IlInstruction each, FieldInfo?[] inputs)
+    {
+        if (each is not { Kind: "stfld", Operand: FieldInfo field } || inputs[1] is not { IsStatic: true } origin)
+            return;
+        var isCopying = method.IsConstructor && method.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false);
+        if (!isCopying && !_isInInitializer && !IsCache(field))
+            _stored.TryAdd(field, origin);
+    }
+
     private FieldInfo? VisitTargets(IlInstruction each, FieldInfo?[] inputs)
     {
+        foreach (var formatter in walk.FormattersOf(each))
+            Visit(formatter, arguments: []);
         if (each.Callee is { } callee && walk.IsOfApplication(callee.DeclaringType) && IsTrusted(callee))
             return null;
         FieldInfo?[] arguments = each switch
@@ -92,7 +139,8 @@ internal sealed class DeterminismCheck(CodeWalk walk)
         if (each.Kind is "newobj" && OverwrittenAfter(each) is [_, ..] overwritten)
             return ScanConstructor(each.Callee!, arguments, overwritten);
         var isOwnConstructor = each.Callee is ConstructorInfo && walk.Classes.Contains(each.Callee.DeclaringType);
-        return isOwnConstructor ? null : walk.TargetsOf(each).Select(target => Visit(target, arguments)).ToList().FirstOrDefault();
+        List<MethodBase> targets = isOwnConstructor ? [] : [.. walk.TargetsOf(each)];
+        return (used?.Among(targets, each) ?? targets).ConvertAll(target => Visit(target, arguments)).FirstOrDefault();
     }
 
     /// <summary>The members that an object initializer sets on each path.</summary>
@@ -142,6 +190,7 @@ internal sealed class DeterminismCheck(CodeWalk walk)
         { Kind: "ldsfld" or "ldsflda", Operand: FieldInfo field } =>
             walk.IsOfApplication(field.DeclaringType) && !IsCache(field) ? field : null,
         { Kind: "ldfld", Operand: FieldInfo field } when walk.IsService(field) => field,
+        { Kind: "ldfld", Operand: FieldInfo field } when first is null => aliases.GetValueOrDefault(field),
         { Kind: "ldfld" or "ldflda", Operand: FieldInfo field } => first is null || IsCache(field) ? null : first,
         { Kind: "ret" or "castclass" or "isinst" or "ldelema" } or { Code.Name: "ldelem.ref" } => first,
         { Callee.Name: "GetService" or "GetRequiredService" } => first,
@@ -184,6 +233,8 @@ internal sealed class DeterminismCheck(CodeWalk walk)
         if (changed is null || _isInInitializer)
             return;
         var subject = changed.IsStatic ? $"the static {changed.DeclaringType!.Name.Split('`')[0]}." : "the service ";
-        _effects.Add($"{CodeWalk.NameOf(method)} changes {subject}{StateFields.NameOf(changed)}");
+        var alias = aliases.FirstOrDefault(pair => pair.Value == changed).Key;
+        var hint = alias is null ? "" : $" (give {StateFields.NameOf(alias)} a copy of it)";
+        _effects.Add($"{CodeWalk.NameOf(method)} changes {subject}{StateFields.NameOf(changed)}{hint}");
     }
 }

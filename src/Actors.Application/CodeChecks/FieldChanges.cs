@@ -5,7 +5,8 @@ namespace Actors;
 
 /// <summary>Finds the fields of a class that its code assigns, or whose objects it changes. Where it has a doubt, it finds none.</summary>
 /// <remarks>The <i>origin</i> of a value is the field through which the code has reached it, or the method for its own object.</remarks>
-internal sealed class FieldChanges(CodeWalk walk)
+/// <param name="others">Static fields of other classes that count too.</param>
+internal sealed class FieldChanges(CodeWalk walk, params FieldInfo[] others)
 {
     private static readonly Type[] Collections =
         [typeof(StateDictionary<,>), typeof(StateList<>), typeof(StateSet<>), typeof(StateCounter)];
@@ -22,7 +23,8 @@ internal sealed class FieldChanges(CodeWalk walk)
     private bool IsWatched(FieldInfo field)
     {
         var isCollection = Collections.Any(field.FieldType.HasSameMetadataDefinitionAs);
-        return walk.Classes.Any(field.DeclaringType!.HasSameMetadataDefinitionAs) && !isCollection && !IsCache(field);
+        var isOwn = walk.Classes.Any(field.DeclaringType!.HasSameMetadataDefinitionAs);
+        return (isOwn || others.Contains(field)) && !isCollection && !IsCache(field);
     }
 
     private static bool IsCache(FieldInfo field) => CodeWalk.Has<DerivedAttribute>(field);
@@ -45,6 +47,8 @@ internal sealed class FieldChanges(CodeWalk walk)
             var first = each.Inputs is [[var maker], ..] && each.Kind is not "newobj" ? origins.GetValueOrDefault(maker) : null;
             var isThis = each.Kind is "ldarg" && each.Slot == 0 && !method.IsStatic;
             origins[each] = isThis ? method : OriginOf(each, first);
+            if (LibraryCalls.ItemVariableOf(each) is { } variable)
+                origins[variable] = first;
             if (ChangedBy(each, first) is { } changed)
                 effects.Changed.Add(changed);
             if (each.Kind is "ret")
@@ -75,6 +79,7 @@ internal sealed class FieldChanges(CodeWalk walk)
 
     private MemberInfo? ChangedBy(IlInstruction each, MemberInfo? first) => each switch
     {
+        { Kind: "stsfld", Operand: FieldInfo { FieldType.IsValueType: false } field } when others.Contains(field) => null,     // a lazy one
         { Kind: "stfld" or "stsfld", Operand: FieldInfo field } when IsWatched(field) => field,
         _ when first is null => null,
         { Kind: "stfld", Operand: FieldInfo field } => IsCache(field) ? null : first,

@@ -55,8 +55,29 @@ internal static class LibraryCalls
     {
         if (call is not { Callee.Name: nameof(GetHashCode), Inputs: [var receivers, ..] })
             return false;
-        var types = receivers.Select(maker => (maker.Callee as MethodInfo)?.ReturnType ?? (maker.Operand as FieldInfo)?.FieldType);
-        return types.Contains(typeof(string));
+        return receivers.Select(ResultTypeOf).Contains(typeof(string));
+    }
+
+    /// <summary>The types whose <c>ToString</c> a call runs, as far as the code shows them. None if the text is only reported.</summary>
+    public static IEnumerable<Type> FormattedBy(IlInstruction call) => call.Callee switch
+    {
+        MethodInfo { Name: "AppendFormatted" or "Join", IsGenericMethod: true } method when IsOfText(method) && !Reports(call, call) =>
+            method.GetGenericArguments(),
+        { Name: nameof(ToString), IsStatic: false } when !IsOnlyReported(call) => call.Inputs[0].Select(ResultTypeOf).OfType<Type>(),
+        { Name: "Format" } method when IsOfText(method) && !IsOnlyReported(call) =>
+            call.Inputs.SelectMany(makers => makers).Select(ResultTypeOf).OfType<Type>(),
+        _ => [],
+    };
+
+    /// <summary>The <c>out</c> variable into which a call puts an object of its receiver. Usually null.</summary>
+    public static IlInstruction? ItemVariableOf(IlInstruction call)
+    {
+        if (call is not { Callee.Name: "TryGetValue" or "TryPeek", Inputs: [_, .., [{ Kind: "ldloca" } variable]] })
+            return null;
+        var givesObject = call.Callee!.GetParameters()[^1].ParameterType.GetElementType() is { IsValueType: false };
+        return givesObject && call.Callee.DeclaringType!.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) is true
+            ? variable
+            : null;
     }
 
     /// <summary>True when the result is an object in the collection that the method gets first, or leads to those.</summary>
@@ -97,6 +118,17 @@ internal static class LibraryCalls
 
     /// <summary>True when the result of an instruction goes only into logs, metrics, traces and thrown exceptions.</summary>
     public static bool IsOnlyReported(IlInstruction value) => value.Users.Count > 0 && value.Users.TrueForAll(user => Reports(user, value));
+
+    private static bool IsOfText(MethodBase method) =>
+        method.DeclaringType == typeof(string) || method.DeclaringType!.Name.EndsWith("StringHandler", StringComparison.Ordinal);
+
+    private static Type? ResultTypeOf(IlInstruction maker) => maker.Operand switch
+    {
+        ConstructorInfo constructor => constructor.DeclaringType,
+        MethodInfo method => method.ReturnType,
+        FieldInfo field => field.FieldType,
+        _ => maker.Operand as Type,
+    };
 
     private static bool IsTelemetry(MethodBase method)
     {

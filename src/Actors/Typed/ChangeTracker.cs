@@ -108,11 +108,11 @@ internal sealed class ChangeTracker(IValueCodec codec)
     private sealed class Entry<T>(string collection, T value, byte[] stored) : Entry
     {
         public override string Refusal =>
-            $"a {value!.GetType().Name} of collection '{collection}' was changed and not stored: "
+            $"a value of type {value!.GetType().Name} in collection '{collection}' was changed and not stored: "
             + "assign it to its key or index after the last change, or change a copy";
 
         public override string RefusalOfOverwrite =>
-            $"a {value!.GetType().Name} of collection '{collection}' was read twice, and one copy would overwrite the other: "
+            $"a value of type {value!.GetType().Name} in collection '{collection}' was read twice, and one copy would overwrite the other: "
             + "read the key once, or read it again after each store";
 
         public override bool WasReadAs(byte[] bytes) => bytes.AsSpan().SequenceEqual(stored);

@@ -32,6 +32,22 @@ public sealed class CodeCheckTests
             public long Count() => _lines.Count;
             public long Now() => Environment.TickCount64;
         }
+        public class Stamp { public override string ToString() => $"{DateTime.UtcNow.Ticks}"; }
+        public interface ITax { long Of(long cents); }
+        public class Tax : ITax { public long Of(long cents) => cents; }
+        public class DemoTax : ITax { public long Of(long cents) => Random.Shared.Next(); }
+        public interface IFee { long Of(); }
+        public class Flat : IFee { public long Of() => 1; }
+        public class Lucky : IFee { public long Of() => Random.Shared.Next(); }
+        public interface IFound { long Of(); }
+        public class Plain : IFound { public long Of() => 1; }
+        public class Late : IFound { public long Of() => DateTime.Now.Ticks; }
+        public static class Program
+        {
+            public static void Add(IServiceCollection all) =>
+                all.AddSingleton<ITax, Tax>().AddSingleton<IFee, Flat>().AddSingleton<IFee>(_ => new Lucky());
+        }
+        public record Bag(List<long> Items);
         public interface IRule<T> { static abstract long Of(T value); }
         public class Dice : IRule<long> { public static long Of(long value) => Random.Shared.Next(); }
         public class Same : IRule<long> { public static long Of(long value) => value; }
@@ -48,6 +64,7 @@ public sealed class CodeCheckTests
             public static readonly long Started = DateTime.UtcNow.Ticks;
             public static readonly List<Sum> Plans = [new()];
             public static readonly Sum Empty = new();
+            public static readonly List<long> Usual = [0];
             public static readonly long[] Rates = [1, 2, 3];
             public static readonly Dictionary<long, List<long>> Seen = new() { [0] = [] };
             public static readonly ImmutableList<long> None = [];
@@ -92,6 +109,23 @@ public sealed class CodeCheckTests
         ("s.All.ForEach(each => queue.Enqueue(each + e.Cents)); return s;", "changes the service queue"),
         ("Shared.Plans.First(x => x.Cents == 0).All.Add(1); return s;", "changes the static Shared.Plans"),
         ("foreach (var plan in Shared.Plans) plan.All.Add(1); return s;", "changes the static Shared.Plans"),
+        ("if (Shared.Seen.TryGetValue(0, out var all)) all.Add(1); return s;", "changes the static Shared.Seen"),
+        ("if (Shared.Seen.TryGetValue(0, out var all)) s.All.AddRange(all); return s;", null),
+        ("if (s.All is []) s.All = Shared.Usual; s.All.Add(1); return s;", "changes the static Shared.Usual (give All a copy of it)"),
+        ("if (e.Cents > 0) s.All.Add(1); else return new() { All = Shared.Usual }; return s;", "changes the static Shared.Usual"),
+        ("new Bag(Shared.Usual).Items.Clear(); return s;", "changes the static Shared.Usual"),
+        ("if (s.All is []) s.All = [.. Shared.Usual]; s.All.Add(1); return s;", null),
+        ("return s with { All = e.Cents > 0 ? [.. s.All, 1] : s.All is [] ? Shared.Usual : [] };", null),
+        ("if (e.Cents == 0) return s with { All = Shared.Usual }; s.All = [.. s.All]; s.All.Add(1); return s;", null),
+        ("if (e.Cents == 0) return Shared.Empty with { All = [] }; s.All.Add(1); return s;", null),
+        ("""return new($"at {new Stamp()}".Length);""", "Stamp.ToString calls DateTime.UtcNow"),
+        ("""return new(("at " + new Stamp()).Length);""", "Stamp.ToString calls DateTime.UtcNow"),
+        ("""return new(string.Format("at {0}", new Stamp()).Length);""", "Stamp.ToString calls DateTime.UtcNow"),
+        ("""return new(string.Join(',', new List<Stamp>()).Length);""", "Stamp.ToString calls DateTime.UtcNow"),
+        ("""log.LogDebug($"at {new Stamp()}"); return e.Cents > 0 ? new($"{e}".Length) : throw new Exception($"{new Stamp()}");""", null),
+        ("return new(((ITax)audit).Of(e.Cents));", null),
+        ("return new(((IFee)audit).Of());", "Lucky.Of calls Random.Shared"),
+        ("return new(((IFound)audit).Of());", "Late.Of calls DateTime.Now"),
         ("return new(s.All.Shuffle().First());", "calls Enumerable.Shuffle"),
         ("return new(e.ToString().GetHashCode());", "GetHashCode"),
         ("return new(HashCode.Combine(e.Cents));", "calls HashCode.Combine"),

@@ -25,6 +25,14 @@ public sealed class StartRefusalTests
         ("readonly Tally _tally = new();", "return ++_tally.Last;", "_tally"),
         ("readonly int[] _counts = new int[3];", "return _counts[n]++;", "_counts"),
         ("readonly Dictionary<int, List<int>> _byKey = [];", "var all = _byKey[n]; all.Add(n); return n;", "_byKey"),
+        ("readonly Dictionary<int, List<int>> _byKey = [];", "if (_byKey.TryGetValue(n, out var all)) all.Add(n); return n;", "_byKey"),
+        ("", "return n > 0 ? ++Ids.Last : Ids.Last;", "Ids.Last"),
+        ("", "return Ids.Draw();", "Ids.Last"),
+        ("", "return ++Ids.Next;", "Ids.Next"),
+        ("", "return System.Threading.Interlocked.Increment(ref Ids.Last);", "Ids.Last"),
+        ("", "return Ids.Seen.Add(n) ? 1 : 0;", "Ids.Seen"),
+        ("", "Ids.Last++; System.Threading.Interlocked.Increment(ref Ids.Last); Ids.Seen.Add(n); return n;", null),
+        ("", "return Ids.Last + Ids.Seen.Count + Ids.Lazy.Peek() + ++Ids.Cached + Ids.Vouched();", null),
         ("readonly Random _dice = new();", "return _dice.Next();", null),
         ("[Derived] int _last;", "return _last = n;", null),
         ("[Derived] List<int> Cache => field ??= [];", "Cache.Add(n); return n;", null),
@@ -59,7 +67,19 @@ public sealed class StartRefusalTests
     [InlineData(OptimizationLevel.Release)]
     public void A_field_that_a_command_changes_is_refused_by_its_name_unless_it_is_derived(OptimizationLevel level)
     {
-        const string Tally = "public class Tally { public int Last; public int Next() => ++Last; public int Peek() => Last; }";
+        const string Tally = """
+            public class Tally { public int Last; public int Next() => ++Last; public int Peek() => Last; }
+            public static class Ids
+            {
+                public static int Last;
+                [Derived] public static int Cached;
+                public static readonly HashSet<int> Seen = [];
+                public static int Next { get; set; }
+                public static Tally Lazy => field ??= new();
+                public static int Draw() => ++Last;
+                [TrustedCode] public static int Vouched() => ++Last;
+            }
+            """;
         var classes = Machines.Select((each, index) => $$"""
             namespace N{{index}} { public class M : StateMachine<int, int> { {{each.Members}}
                 protected override bool RunsOnce => true; protected override int Apply(int n) { {{each.Apply}} } } }
@@ -69,7 +89,7 @@ public sealed class StartRefusalTests
         Assert.All(Machines.Index(), each =>
         {
             var refusal = RefusalOf(code.GetType($"N{each.Index}.M")!);
-            Assert.Equal(each.Item.Field, refusal?.Split("changes its field ")[1].Split(',')[0]);
+            Assert.Equal(each.Item.Field, refusal?.Split("changes the field ")[1].Split(',')[0]);
         });
     }
 
@@ -108,7 +128,7 @@ public sealed class StartRefusalTests
         var declare = CompiledCode.DeclarationIn(release);
         var refusal = await Assert.ThrowsAnyAsync<ConfigurationException>(() => cluster.StartNodeAsync(declare));
 
-        Assert.Contains("the state machine of 'invoices' changes its field _last", refusal.Message);
+        Assert.Contains("the state machine of 'invoices' changes the field _last", refusal.Message);
     }
 
     [Fact]

@@ -25,6 +25,7 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     private StoredNames _stored = null!;
     private ContractAdmission? _admission;
     private volatile MisreadWatch? _watch;
+    private volatile LaterMembers? _laterMembers;
     private volatile string? _refusal;
     private long _comparedUpTo;
 
@@ -107,8 +108,9 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     {
         TypeLosses.RequireComparersKept(Own, declared);
         _watch = new MisreadWatch(Own, _log);
-        Gate.LaterMembers = new LaterMembers(Own, _parts.System.Name, () => node.Metadata);
-        PartialReads.LaterMembers = Gate.LaterMembers;
+        _laterMembers = new LaterMembers(Own, _parts.System.Name, () => node.Metadata, node.Time);
+        Gate.LaterMembers = _laterMembers;
+        PartialReads.LaterMembers = _laterMembers;
         var plugins = new PluginSettings(_parts.System.Settings.Config);
         List<string> journals = [.. plugins.Ids.Select(plugins.GroupOf).Distinct().SelectMany(plugins.NamesOf)];
         _admission = new ContractAdmission(node, _parts.System.Name, Own, Names, Gate)
@@ -159,7 +161,7 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     {
         if (WhyShutOut(parts) is { } why)
             return HealthCheckResult.Unhealthy(why);
-        var incomplete = declared.IsThinClient ? null : _stored.WhyIncomplete(parts.Host.Node.Metadata);
-        return incomplete is null ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(incomplete);
+        var flaw = declared.IsThinClient ? null : _stored.WhyIncomplete(parts.Host.Node.Metadata) ?? _laterMembers?.WhyWorkWaits;
+        return flaw is null ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(flaw);
     }
 }

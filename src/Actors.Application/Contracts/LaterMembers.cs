@@ -9,10 +9,20 @@ namespace Actors.Contracts;
 /// <summary>Finds a member in JSON that this program would ignore, and that a contract has added after this program's own.</summary>
 /// <remarks>A member of an earlier contract was removed on purpose. Without a later contract, no JSON is parsed.</remarks>
 /// <param name="metadata">Gives this node's present copy of the metadata.</param>
-internal sealed class LaterMembers(IReadOnlyList<Contract> own, string application, Func<RootCopy> metadata) : ILaterMembers
+internal sealed class LaterMembers(IReadOnlyList<Contract> own, string application, Func<RootCopy> metadata, TimeProvider time)
+    : ILaterMembers
 {
+    private static readonly TimeSpan WaitMemory = TimeSpan.FromMinutes(1);
+
     private readonly HashSet<string> _texts = [.. own.Select(contract => contract.Text)];
     private volatile Successors _known = new(RootCopy.Empty, []);
+    private volatile Wait? _lastWait;
+
+    /// <summary>Null when nothing has waited for a minute, or no later contract is kept any more.</summary>
+    public string? WhyWorkWaits =>
+        _lastWait is { } wait && time.GetElapsedTime(wait.At) < WaitMemory && Present().ByType.Count > 0 ? wait.Reason : null;
+
+    public void NoteWait(string why) => _lastWait = new Wait($"work waits for a newer node, because {why}", time.GetTimestamp());
 
     public string? WhyPartial(Type type, ReadOnlySpan<byte> json)
     {
@@ -55,6 +65,8 @@ internal sealed class LaterMembers(IReadOnlyList<Contract> own, string applicati
     // A program may read one collection with two types.
     private List<KeptContract> AfterOwn(List<KeptContract> versions) =>
         versions.FindLastIndex(kept => _texts.Contains(kept.Shape)) is >= 0 and var last ? versions[(last + 1)..] : [];
+
+    private sealed record Wait(string Reason, long At);
 
     private sealed record Successors(RootCopy Copy, Dictionary<Type, List<Successor>> ByType);
 

@@ -24,7 +24,9 @@ internal sealed class PartialReads
     /// <exception cref="OperationFailedException">The value must wait for a node with a later release.</exception>
     public void RequireWhole(object value)
     {
-        if (_hasAny && _reasons.TryGetValue(value, out var why))
-            throw new OperationFailedException(Outcome.Unavailable, why);
+        if (!_hasAny || !_reasons.TryGetValue(value, out var why))
+            return;
+        LaterMembers!.NoteWait(why);
+        throw new OperationFailedException(Outcome.Unavailable, why);
     }
 }

@@ -52,6 +52,9 @@ internal interface ILaterMembers
 {
     /// <summary>Null unless this program would ignore a part of the JSON that a later release reads.</summary>
     string? WhyPartial(Type type, ReadOnlySpan<byte> json);
+
+    /// <summary>Tells the health check that work waits for a later release.</summary>
+    void NoteWait(string why);
 }
 
 /// <summary>Marks a state machine whose replicas wait for the <see cref="ContractGate"/>.</summary>

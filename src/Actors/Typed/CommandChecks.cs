@@ -69,5 +69,9 @@ internal sealed class CommandChecks(MachineCall call)
     private string? WhyPartial<T>(ReadOnlySpan<byte> bytes) =>
         call.IsRecorded ? call.State.Calls?.Contracts?.LaterMembers?.WhyPartial(typeof(T), bytes) : null;
 
-    private Exception AwaitUpgrade(string why) => call.Abort(new NotNowException(why) { AwaitsUpgrade = true });
+    private Exception AwaitUpgrade(string why)
+    {
+        call.State.Calls?.Contracts?.LaterMembers?.NoteWait(why);
+        return call.Abort(new NotNowException(why) { AwaitsUpgrade = true });
+    }
 }

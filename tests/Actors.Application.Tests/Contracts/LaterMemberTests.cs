@@ -7,6 +7,7 @@ using Actors.Contracts;
 using Actors.Hosting;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Application.Tests.Contracts;
 
@@ -123,7 +124,7 @@ public sealed class LaterMemberTests : IAsyncLifetime
             var rows = ContractRows.MissingIn(RootCopy.Empty, recorded)
                 .Select((row, at) => row with { Version = at + 1, Sequence = at + 1 });
             var copy = RootCopy.Empty.With(RootPage.Of(after: 0, rows, end: recorded.Length));
-            return new LaterMembers(own, "shop", () => copy).WhyPartial(old.Type, Encoding.UTF8.GetBytes(json));
+            return new LaterMembers(own, "shop", () => copy, TimeProvider.System).WhyPartial(old.Type, Encoding.UTF8.GetBytes(json));
         }
     }
 
@@ -142,8 +143,11 @@ public sealed class LaterMemberTests : IAsyncLifetime
         Assert.Equal("200", await CallAsync(back, Old, "PayAsync", "bob"));
         Assert.Equal("Customer { Visits = 2 }", await CallAsync(back, Old, "VisitAsync", "bob"));
         Assert.Equal("4", await CallAsync(back, Old, "VisitAsync", "all"));
+        Assert.Equal(HealthStatus.Healthy, (await MixedCluster.HealthAsync(back, "contracts")).Status);
         await RequireWaitAsync(back, Old, "PayAsync", added: null, "'tipped' has the member Tip");
+        await RequireDegradedAsync(back, "'tipped' has the member Tip");
         await RequireWaitAsync(back, Old, "VisitAsync", added: null, "'customers/dictionary/customers/value' has the member Phone");
+        await RequireDegradedAsync(back, "has the member Phone");
         await Cluster.StopAsync(back);
 
         var again = await StartAsync(Next);
@@ -172,6 +176,7 @@ public sealed class LaterMemberTests : IAsyncLifetime
 
         await GiveUpAsync(back);
         await Eventually.TrueAsync("both events count", async () => await CallAsync(back, Old, "TakingsAsync", "all") == "200");
+        Assert.Equal(HealthStatus.Healthy, (await MixedCluster.HealthAsync(back, "contracts")).Status);
     }
 
     [Fact, Gate]
@@ -206,6 +211,13 @@ public sealed class LaterMemberTests : IAsyncLifetime
         var failure = await Assert.ThrowsAnyAsync<Exception>(() => CallAsync(app, release, method, "ann", added, Brief));
         Assert.Contains($"{reason}, which only a later release reads", failure.Message, StringComparison.Ordinal);
         Assert.False(failure is OperationFailedException { Outcome: Outcome.Failed }, "a repetition may succeed");
+    }
+
+    private static async Task RequireDegradedAsync(DiaryApp app, string reason)
+    {
+        var health = await MixedCluster.HealthAsync(app, "contracts");
+        Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.Contains(reason, health.Description, StringComparison.Ordinal);
     }
 
     private Task<DiaryApp> StartAsync(Assembly release) => Cluster.StartNodeAsync(CompiledCode.DeclarationIn(release));

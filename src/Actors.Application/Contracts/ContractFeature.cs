@@ -161,7 +161,7 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     {
         if (WhyShutOut(parts) is { } why)
             return HealthCheckResult.Unhealthy(why);
-        var flaw = declared.IsThinClient ? null : _stored.WhyIncomplete(parts.Host.Node.Metadata) ?? _laterMembers?.WhyWorkWaits;
+        var flaw = declared.IsThinClient ? null : _stored.WhyIncomplete(parts.Host.Node.Metadata) ?? _laterMembers?.WhyWorkWaits();
         return flaw is null ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(flaw);
     }
 }

@@ -19,8 +19,12 @@ internal sealed class LaterMembers(IReadOnlyList<Contract> own, string applicati
     private volatile Wait? _lastWait;
 
     /// <summary>Null when nothing has waited for a minute, or no later contract is kept any more.</summary>
-    public string? WhyWorkWaits =>
-        _lastWait is { } wait && time.GetElapsedTime(wait.At) < WaitMemory && Present().ByType.Count > 0 ? wait.Reason : null;
+    public string? WhyWorkWaits()
+    {
+        if (_lastWait is not { } wait || Present().ByType.Count == 0)
+            return null;
+        return time.GetElapsedTime(wait.At) < WaitMemory ? wait.Reason : null;
+    }
 
     public void NoteWait(string why) => _lastWait = new Wait($"work waits for a newer node, because {why}", time.GetTimestamp());
 

@@ -55,8 +55,8 @@ internal sealed class NameSet(string program, Schema own, IReadOnlySet<string> c
     {
         var recorded = kept.Where(each => each.Name == RowName).SelectMany(each => SchemaText.Read(each.Shape)[0].Schema.Parts).ToList();
         var ofLastRelease = recorded.Count > 0 ? [] : GroupsOfContracts(kept, cluster, node).Concat(Counters());
-        var earlier = recorded.Concat(ofLastRelease).Concat(found ?? []).Concat(CollectionsOfContracts(kept)).Where(part => !IsDeleted(part));
-        var lines = Compare([.. earlier], new SchemaPart(RowName, own)).Distinct().ToList();
+        var earlier = recorded.Concat(ofLastRelease).Concat(found ?? []).Concat(CollectionsOfContracts(kept));
+        var lines = Compare([.. earlier.Where(part => !IsDeleted(part))], new SchemaPart(RowName, own)).Distinct().ToList();
         return lines.Count == 0 ? null : string.Join("; ", lines);
 
         bool IsDeleted(SchemaPart part) => part.Schema.Kind is not (Entity or Topic)

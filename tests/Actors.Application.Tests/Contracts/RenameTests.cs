@@ -144,7 +144,7 @@ public sealed class RenameTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_program_that_has_served_without_recorded_names_starts_again_beside_the_data_of_removed_parts()
+    public async Task Without_recorded_names_an_unused_entity_starts_beside_the_data_of_a_removed_one_whose_events_it_does_not_apply()
     {
         const string Coupons = """
             [Name("coupon-used")] public record Used;

@@ -100,8 +100,8 @@ public sealed class ReleasedCustomerShopTests(CustomerShopBuild build, ITestOutp
         var recorded = (await shop.ContractsAsync()).Select(contract => JsonSerializer.Serialize(contract)).ToList();
         Assert.Empty(released.Except(recorded));
 
-        // No release promises this: the same code records no further version of a contract.
-        Assert.Empty(recorded.Except(released));
+        // No release promises this: the same code records no further version of a contract, and only adds the names of its data.
+        Assert.All(recorded.Except(released), row => Assert.StartsWith("[\"names#", row, StringComparison.Ordinal));
     }
 
     private async Task RequireLevelsAsync(CustomerShop shop)

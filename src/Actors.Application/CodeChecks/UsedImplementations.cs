@@ -1,6 +1,5 @@
 using System.Reflection;
 using System.Text.Json.Serialization;
-using Actors.Hosting;
 using Actors.Typed.RoundTrips;
 
 namespace Actors;

@@ -24,6 +24,9 @@ internal static class ContractDefaults
         return $"{{{string.Join(',', agreed.TakeWhile(member => (bytes += Encoding.UTF8.GetByteCount(member) + 1) < MaxBytes))}}}";
     }
 
+    private static JsonSerializerOptions OptionsOf(JsonPropertyInfo member) =>
+        member.CustomConverter is { } converter ? new(member.Options) { Converters = { converter } } : member.Options;
+
     /// <summary>Null when it is not known. A class that refuses all examples still shows the defaults of its parameters.</summary>
     private static string? DefaultOf(JsonPropertyInfo member, Reading? absent)
     {
@@ -31,10 +34,9 @@ internal static class ContractDefaults
             return ExampleValues.TextOf(json[member.Name]);
         if (member is not { AssociatedParameter: { HasDefaultValue: true } parameter })
             return null;
-        var options = member.CustomConverter is { } converter ? new(member.Options) { Converters = { converter } } : member.Options;
         try
         {
-            return JsonSerializer.Serialize(parameter.DefaultValue, member.PropertyType, options);
+            return JsonSerializer.Serialize(parameter.DefaultValue, member.PropertyType, OptionsOf(member));
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

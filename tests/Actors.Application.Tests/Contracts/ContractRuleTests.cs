@@ -210,7 +210,7 @@ public sealed class ContractRuleTests
         ["another kind in a set"] = ([Machine("""Set<int>("a")"""), Machine("""Set<string>("a")""")], "a key is found by its bytes"),
         ["another kind in a lambda"] = ([Machine("""new Func<object>(() => List<int>("a"))"""), Machine("""List<string>("a")""")],
             "'a' of T was stored as Int32"),
-        ["a meant kind of a list"] = ([Machine("""List<int>("a")"""), 
+        ["a meant kind of a list"] = ([Machine("""List<int>("a")"""),
             "[ContractChange(GivesUp = \"a\")]" + Machine("""List<string>("a")""")], null),
         ["a value in a collection with a computed name"] = ([Machine("""List<V>($"a{c}")""", "record V(int A);"),
             Machine("""List<V>($"a{c}")""", "record V(int B);")], "V lacks the stored A"),

@@ -21,7 +21,7 @@ internal static class MachineContracts
         if (machine is IMayRunOnce { RunsOnce: false } && MachineDeterminism.WhyReplicasDiffer(group, type) is { } reason)
             throw new UnsupportedTypeException(reason);
         MachineFields.RequireNoState(group, type);
-        var collections = CollectionsOf(type).ToList();
+        var collections = CollectionsOf(type).Where(each => each.Method.IsGenericMethod).ToList();
         var stored = collections.SelectMany(each => each.Method.GetGenericArguments());
         RequireSupported(group, [command, machine.ReplyType, effect, .. stored], ShapesOf(codec));
         yield return OfValue(group, "command", command, codec, type);
@@ -46,6 +46,17 @@ internal static class MachineContracts
     public static Contract OfValue(string group, string role, Type type, IValueCodec codec, Type owner) =>
         new($"{group}/{role}", type, ShapesOf(codec), new ChangeSite(owner, role));
 
+    /// <summary>The collections and counters, with the names of their data. A computed name is null.</summary>
+    public static IEnumerable<(MethodInfo Method, string? Name)> CollectionsOf(Type machine)
+    {
+        var walk = new CodeWalk(machine);
+        var calls = walk.OwnMethods().SelectMany(method => walk.Read(method).Instructions).Where(each => IsCollection(each.Callee));
+        return calls.Select(call => ((MethodInfo)call.Callee!, StoredNameOf(call.Previous?.Operand as string, machine))).Distinct();
+    }
+
+    private static string? StoredNameOf(string? name, Type machine) =>
+        name is null ? null : FormerNameAttribute.StoredNameOf(name, FormerNameAttribute.Of(machine));
+
     private static void RequireSupported(string group, Type?[] types, ValueShapes? shapes)
     {
         foreach (var type in types.OfType<Type>().Where(each => !each.ContainsGenericParameters))
@@ -57,14 +68,7 @@ internal static class MachineContracts
 
     private static ValueShapes? ShapesOf(IValueCodec codec) => (codec as LosslessJson)?.Shapes;
 
-    private static IEnumerable<(MethodInfo Method, string? Name)> CollectionsOf(Type machine)
-    {
-        var walk = new CodeWalk(machine);
-        var calls = walk.OwnMethods().SelectMany(method => walk.Read(method).Instructions).Where(each => IsCollection(each.Callee));
-        return calls.Select(call => ((MethodInfo)call.Callee!, call.Previous?.Operand as string)).Distinct();
-    }
-
     private static bool IsCollection(MethodBase? called) =>
-        called is MethodInfo { IsGenericMethod: true, DeclaringType: { IsGenericType: true } owner }
+        called is MethodInfo { Name: "Dictionary" or "List" or "Set" or "Counter", DeclaringType: { IsGenericType: true } owner }
         && owner.GetGenericTypeDefinition() == typeof(StateMachine<,>);
 }

@@ -7,6 +7,7 @@ using Actors.Contracts;
 using Actors.Hosting;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Application.Tests.Contracts;
 
@@ -74,7 +75,8 @@ public sealed class LaterMemberTests : IAsyncLifetime
         [JsonDerivedType(typeof(Card), "card")/*, JsonDerivedType(typeof(Cash), "cash")*/] public record Payment;
         public record Card(int Number/*, string Bank = "own"*/) : Payment;
         public record Cash : Payment;
-        public record Root(List<Line> Lines, Dictionary<string, Line> ByName, Payment Payment, Open Open/*, int? Limit = 10*/)
+        public record Mail(string To/*, int Tries = 3*/) { public string To { get; } = To.Contains('@') ? To : throw new Exception(); }
+        public record Root(List<Line> Lines, Dictionary<string, Line> ByName, Payment Payment, Open Open, Mail Mail/*, int? Limit = 10*/)
         {
             /*public int Computed => 1;*/
         }
@@ -98,6 +100,7 @@ public sealed class LaterMemberTests : IAsyncLifetime
     [Theory, Gate]
     [InlineData("""{"Limit":10,"Computed":1,"Lines":[{"Count":1,"Active":true}],"Payment":{"$type":"card","Bank":"own"}}""", null)]
     [InlineData("""{"Open":{"New":1},"Unrecorded":1}""", null)]
+    [InlineData("""{"Mail":{"To":"a@b","Tries":3}}""", null)]
     [InlineData("""{"Limit":null}""", "the member Limit")]
     [InlineData("""{"Lines":[{"Active":true},{"Active":false}]}""", "the member Active")]
     [InlineData("""{"ByName":{"a":{"Count":1},"b":{"Active":false}}}""", "the member Active")]
@@ -114,14 +117,14 @@ public sealed class LaterMemberTests : IAsyncLifetime
         Assert.Null(WhyPartial([old], KeptOf(old), KeptOf(next) with { Defaults = null }));
 
         static KeptContract KeptOf(Contract contract) =>
-            contract.KeptFor("shop") with { Defaults = ContractDefaults.Of(contract.Root.Schema) };
+            contract.KeptFor("shop") with { Defaults = ContractDefaults.Of(contract) };
 
         string? WhyPartial(Contract[] own, params KeptContract[] recorded)
         {
             var rows = ContractRows.MissingIn(RootCopy.Empty, recorded)
                 .Select((row, at) => row with { Version = at + 1, Sequence = at + 1 });
             var copy = RootCopy.Empty.With(RootPage.Of(after: 0, rows, end: recorded.Length));
-            return new LaterMembers(own, "shop", () => copy).WhyPartial(old.Type, Encoding.UTF8.GetBytes(json));
+            return new LaterMembers(own, "shop", () => copy, TimeProvider.System).WhyPartial(old.Type, Encoding.UTF8.GetBytes(json));
         }
     }
 
@@ -140,8 +143,11 @@ public sealed class LaterMemberTests : IAsyncLifetime
         Assert.Equal("200", await CallAsync(back, Old, "PayAsync", "bob"));
         Assert.Equal("Customer { Visits = 2 }", await CallAsync(back, Old, "VisitAsync", "bob"));
         Assert.Equal("4", await CallAsync(back, Old, "VisitAsync", "all"));
+        Assert.Equal(HealthStatus.Healthy, (await MixedCluster.HealthAsync(back, "contracts")).Status);
         await RequireWaitAsync(back, Old, "PayAsync", added: null, "'tipped' has the member Tip");
+        await RequireDegradedAsync(back, "'tipped' has the member Tip");
         await RequireWaitAsync(back, Old, "VisitAsync", added: null, "'customers/dictionary/customers/value' has the member Phone");
+        await RequireDegradedAsync(back, "has the member Phone");
         await Cluster.StopAsync(back);
 
         var again = await StartAsync(Next);
@@ -170,6 +176,7 @@ public sealed class LaterMemberTests : IAsyncLifetime
 
         await GiveUpAsync(back);
         await Eventually.TrueAsync("both events count", async () => await CallAsync(back, Old, "TakingsAsync", "all") == "200");
+        Assert.Equal(HealthStatus.Healthy, (await MixedCluster.HealthAsync(back, "contracts")).Status);
     }
 
     [Fact, Gate]
@@ -204,6 +211,13 @@ public sealed class LaterMemberTests : IAsyncLifetime
         var failure = await Assert.ThrowsAnyAsync<Exception>(() => CallAsync(app, release, method, "ann", added, Brief));
         Assert.Contains($"{reason}, which only a later release reads", failure.Message, StringComparison.Ordinal);
         Assert.False(failure is OperationFailedException { Outcome: Outcome.Failed }, "a repetition may succeed");
+    }
+
+    private static async Task RequireDegradedAsync(DiaryApp app, string reason)
+    {
+        var health = await MixedCluster.HealthAsync(app, "contracts");
+        Assert.Equal(HealthStatus.Degraded, health.Status);
+        Assert.Contains(reason, health.Description, StringComparison.Ordinal);
     }
 
     private Task<DiaryApp> StartAsync(Assembly release) => Cluster.StartNodeAsync(CompiledCode.DeclarationIn(release));

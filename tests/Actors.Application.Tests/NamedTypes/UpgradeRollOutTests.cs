@@ -1,4 +1,6 @@
 using Actors.Application.Tests.Durable;
+using Actors.Replication;
+using Actors.Replication.Operations;
 using Akka.Cluster.Hosting;
 using Akka.Configuration;
 
@@ -50,6 +52,41 @@ public sealed class UpgradeRollOutTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_token_in_the_other_type_waits_for_a_node_with_the_upgrade_which_tells_a_repetition_from_another_request()
+    {
+        var host = await StartAsync<BarWithBothHandlers>(_ => { });
+        var old = await FrontEndAsync(_ => { });
+        var upgraded = await FrontEndAsync(BarUpgrades.All);
+        await old.Ask(new SpendV1(1), "old first");
+        await upgraded.Ask(new Spend(200), "new first");
+
+        await Task.WhenAll(RequireWaitAsync(upgraded, new Spend(900), "old first"), RequireWaitAsync(old, new SpendV1(9), "new first"));
+
+        await StartAsync<BarWithBothHandlers>(BarUpgrades.All);
+        await _cluster.StopAsync(host);
+        Assert.Equal(Tab.Of(1), await upgraded.Ask(new Spend(100), "old first", DiaryApp.Patience));
+        Assert.Equal(Tab.Of(1, 2), await old.Ask(new SpendV1(2), "new first", DiaryApp.Patience));
+        Assert.Equal(Outcome.TokenReused, (await FailureOfAsync(upgraded, new Spend(900), "old first")).Outcome);
+        Assert.Equal(Outcome.TokenReused, (await FailureOfAsync(old, new SpendV1(9), "new first")).Outcome);
+        Assert.Equal(Tab.Of(1, 2), await old.Ask(Order.Look));
+
+        static Task<OperationFailedException> FailureOfAsync(EntityRef bar, IRequest<Tab> request, string token) =>
+            Assert.ThrowsAsync<OperationFailedException>(() => bar.Ask(request, token));
+
+        static async Task RequireWaitAsync(EntityRef bar, IRequest<Tab> request, string token)
+        {
+            var failure = await Assert.ThrowsAsync<Akka.Actor.AskTimeoutException>(() => bar.Ask(request, token, TimeSpan.FromSeconds(3)));
+            Assert.Contains("only a node with the Upgrade can compare them", failure.Message, StringComparison.Ordinal);
+        }
+
+        async Task<EntityRef> FrontEndAsync(Action<ActorsBuilder> upgrades)
+        {
+            var app = await _cluster.StartClientAsync(all => upgrades(all.AddEntity<BarWithBothHandlers>("bars", OnRole, shards: 2)));
+            return app.Get<Entities<BarWithBothHandlers>>()["ann"];
+        }
+    }
+
+    [Fact]
     public async Task A_thin_client_refuses_an_upgrade_because_it_would_not_act()
     {
         var refusal = await Assert.ThrowsAsync<ConfigurationException>(() => _cluster.StartThinClientAsync(BarUpgrades.All));
@@ -62,6 +99,11 @@ public sealed class UpgradeRollOutTests : IAsyncLifetime, IAsyncDisposable
         var app = await _cluster.StartClientAsync(all => upgrades(all.AddEntity<TBar>("bars", OnRole, shards: 2)), Role);
         await MixedCluster.UpAsync(app);
         return app;
+    }
+
+    private sealed class BarWithBothHandlers(Knobs knobs) : NewBar(knobs), IHandles<SpendV1, Tab>
+    {
+        public Tab Handle(SpendV1 request) => Handle(new Spend(100L * request.Euros));
     }
 
     private sealed class Guest(EntityRef bar)

@@ -45,6 +45,8 @@ internal sealed record EntityRequest : EntityMessage
         Context = 8,
         SecondAlias = 9,
         First = 10,
+        FormerType = 11,
+        TokenKey = 12,
     }
 
     public RequestId Id { get; set; }
@@ -63,6 +65,12 @@ internal sealed record EntityRequest : EntityMessage
 
     /// <summary>With a token of the caller, <see cref="RequestFingerprint.Canonical"/>. Only the caller knows all its members.</summary>
     public long? CanonicalFingerprint { get; set; }
+
+    /// <summary>With a token of the caller, <see cref="RequestLineage.FormerTypesOf"/>. The entity's node may lack the upgrades.</summary>
+    public List<long>? FormerTypes { get; set; }
+
+    /// <summary>With a token of the caller, <see cref="SealedRequest.KeyOf"/>.</summary>
+    public ReadOnlyMemory<byte> TokenKey { get; set; }
 
     /// <summary>True for a repetition, and with a token of the caller. Even a read or a refusal is stored then.</summary>
     public bool NeedsReceipt { get; set; }
@@ -92,6 +100,8 @@ internal sealed record EntityRequest : EntityMessage
                 case Field.SecondAlias: request.SecondAlias = RequestId.Decode(field.Bytes()); break;
                 case Field.First: request.First = FirstAsk.Decode(field.Bytes()); break;
                 case Field.CanonicalFingerprint: request.CanonicalFingerprint = field.Int64(); break;
+                case Field.FormerType: (request.FormerTypes ??= []).Add(field.Int64()); break;
+                case Field.TokenKey: request.TokenKey = field.Bytes(); break;
                 case Field.Context: request.Context = CallerContext.Parse(field.Text()); break;
                 case Field.Caller: (request.Callers ??= []).Add(field.Text()); break;
             }
@@ -117,6 +127,10 @@ internal sealed record EntityRequest : EntityMessage
             fields.Bytes((int)Field.First, first.Encode());
         if (CanonicalFingerprint is { } canonical)
             fields.Int64((int)Field.CanonicalFingerprint, canonical);
+        foreach (var former in CollectionsMarshal.AsSpan(FormerTypes))
+            fields.Int64((int)Field.FormerType, former);
+        if (!TokenKey.IsEmpty)
+            fields.Bytes((int)Field.TokenKey, TokenKey.Span);
         if (Context.Json.Length > 0)
             fields.Text((int)Field.Context, Context.Json);
         foreach (var caller in CollectionsMarshal.AsSpan(Callers))
@@ -171,6 +185,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         Erasure = 12,
         ContextFingerprint = 13,
         TakenIndex = 20,
+        Lineage = 14,
     }
 
     public AnswerKind Kind { get; set; }
@@ -192,6 +207,9 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
 
     /// <summary>With a token, <see cref="RequestFingerprint.OfContext"/>. A receipt without it answers each context.</summary>
     public long? ContextFingerprint { get; set; }
+
+    /// <summary>Only in a receipt with a token of the caller. Those of 0.5.0 lack it.</summary>
+    public RequestLineage? Lineage { get; set; }
 
     /// <summary>For a receipt with an alias, the id of the request that has stored it.</summary>
     public RequestId? StoredBy { get; set; }
@@ -238,6 +256,7 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
                 case Field.CanonicalFingerprint: answer.CanonicalFingerprint = field.Int64(); break;
                 case Field.ContextFingerprint: answer.ContextFingerprint = field.Int64(); break;
                 case Field.TakenIndex: answer.TakenIndex = field.Text(); break;
+                case Field.Lineage: answer.Lineage = RequestLineage.Decode(field.Bytes()); break;
                 case Field.HasAsked: answer.HasAsked = field.Bool(); break;
                 case Field.IsErased: answer.IsErased = field.Bool(); break;
                 case Field.Erasure: answer.Erasure = field.Int64(); break;
@@ -274,6 +293,8 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
             fields.Int64((int)Field.CanonicalFingerprint, canonical);
         if (ContextFingerprint is { } context)
             fields.Int64((int)Field.ContextFingerprint, context);
+        if (Lineage is { } lineage)
+            fields.Bytes((int)Field.Lineage, lineage.Encode());
         return bytes.Memory;
     }
 

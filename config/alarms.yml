@@ -41,6 +41,10 @@ groups:
         expr: max by (job) (actors_backup_twin) > 0
         labels: { severity: critical }
         annotations: { summary: "A clone of the cluster saves into the same target; stop it, and see 'actors status'" }
+      - alert: ActorsErasureOverdue
+        expr: max by (job) (actors_erasure_overdue_seconds) > 0
+        labels: { severity: critical }
+        annotations: { summary: "Erased data is still in the files after actors.erase-within; 'actors purge' names the obstacle" }
 
       # Disks
       - alert: ActorsStoreDamaged

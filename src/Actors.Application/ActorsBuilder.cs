@@ -172,16 +172,19 @@ public sealed class ActorsBuilder
     /// <summary>Adds publish and subscribe between all nodes and clients. The services then have <see cref="Topic{TMessage}"/>.</summary>
     /// <param name="name">The name of its broadcast group. The nodes and the clients all need this call.</param>
     /// <param name="spec">Null for a uniform total order, with which a listener continues at another node without a gap.</param>
-    /// <exception cref="ConfigurationException">The type or the name is added twice.</exception>
-    public ActorsBuilder AddTopic<TMessage>(string name, BroadcastSpec? spec = null) where TMessage : class
+    /// <param name="retention">How long the topic keeps a message at most, from 1 s on. Null for <c>actors.erase-within</c>.</param>
+    /// <exception cref="ConfigurationException">The type or the name is added twice, or the retention is out of range.</exception>
+    public ActorsBuilder AddTopic<TMessage>(string name, BroadcastSpec? spec = null, TimeSpan? retention = null) where TMessage : class
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        var topic = new TopicFeature(name, typeof(TMessage), Topics.Values);
+        if (retention < TimeSpan.FromSeconds(1) || retention > ErasureBound.Longest)
+            throw new ConfigurationException($"the topic '{name}': its retention must be from 1 s to {ErasureBound.Longest.Days} days");
+        var topic = new TopicFeature(name, typeof(TMessage), Topics.Values, retention);
         if (Topics.Values.Any(other => other.Messages == typeof(TMessage)) || !Topics.TryAdd(name, topic))
             throw new ConfigurationException($"the topic '{name}' appears twice: give each topic its own type and its own name");
         Services.Add(ServiceDescriptor.Singleton(all => new Topic<TMessage>(topic, Codec, all.GetRequiredService<WebServerStop>())));
         var chosen = spec ?? new BroadcastSpec(Reliability.UniformReliable, Ordering.Total);
-        NodeSteps.Add((node, _) => node.AddBroadcastDefaults(name, group => group with { AllNodes = true, Spec = chosen }));
+        NodeSteps.Add((node, _) => node.AddBroadcastDefaults(name, group => group with { AllNodes = true, Spec = chosen, HasRetention = true }));
         return typeof(TMessage).Assembly == typeof(string).Assembly ? this : AddNamedTypes(typeof(TMessage).Assembly);
     }
 

@@ -108,6 +108,19 @@ public sealed class S3Target(string url, string? endpoint = null) : IBackupTarge
         }
     }, cancellation);
 
+    /// <inheritdoc/>
+    public Task<string?> WhyDeletedFilesStayAsync(CancellationToken cancellation) => RunAsync("", async (client, _) =>
+    {
+        try
+        {
+            return await S3Versions.WhyKeptAsync(client, _address, cancellation).ConfigureAwait(false);
+        }
+        catch (AmazonS3Exception e) when (e.ErrorCode is "AccessDenied")
+        {
+            throw new UnreadableFileException("access is denied: allow s3:GetBucketVersioning and s3:GetLifecycleConfiguration", e);
+        }
+    }, cancellation);
+
     /// <summary>Closes the connections.</summary>
     public void Dispose()
     {

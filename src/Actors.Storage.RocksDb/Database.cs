@@ -126,12 +126,15 @@ internal sealed class Database : SafeHandle
     /// <summary>The names of the table files that hold the present rows.</summary>
     public IReadOnlyList<string> LiveFiles => Using(() => _db.GetLiveFileNames().ConvertAll(name => Path.GetFileName(name)));
 
+    /// <summary>How many flushes and compactions have failed since the database was opened.</summary>
+    public ulong Failures => Number("rocksdb.background-errors");
+
     /// <summary>True when a snapshot shows the rows as they were before the write <paramref name="sequence"/>.</summary>
     public bool HasSnapshotBefore(ulong sequence) =>
         Number("rocksdb.num-snapshots") > 0 && Number("rocksdb.oldest-snapshot-sequence") < sequence;
 
     /// <summary>Writes the files of a range again, without deleted rows. A null key means no bound.</summary>
-    /// <remarks>RocksDB reports a failure to the next write or flush.</remarks>
+    /// <remarks>It reports no failure. One that stops the database reaches the next write, and <see cref="Failures"/> counts all.</remarks>
     public void Compact(Table table, byte[]? from, byte[]? to)
     {
         const byte AlsoTheLastLevel = 2;

@@ -10,6 +10,7 @@ internal sealed class Reclaimer : IReclaimer, IDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly RocksDbTables _tables;
+    private readonly Volume _volume;
     private readonly TombstoneCompactor _tombstones;
     private readonly CancellationTokenSource _end = new();
     private readonly Lock _gate = new();
@@ -21,6 +22,7 @@ internal sealed class Reclaimer : IReclaimer, IDisposable
     public Reclaimer(RocksDbTables tables, Volume volume)
     {
         _tables = tables;
+        _volume = volume;
         _tombstones = new TombstoneCompactor(tables.Database, volume);
         tables.Database.Tombstones.Sampled += (from, to) => Add(work => work.Tombstones = (from, to));
         tables.LargeRangeDeleted += (from, to) => Add(work => work.Ranges.Add((Table.State, from, to)));
@@ -41,7 +43,13 @@ internal sealed class Reclaimer : IReclaimer, IDisposable
     /// <summary>Frees the space of the cut entries that had moved to RocksDB.</summary>
     public void CompactEntries() => Add(work => work.CompactsEntries = true);
 
-    public void Erase(Action<string> done) => Add(work => work.Erasures.Add(done));
+    public void Erase(Action<string> done) => Add(work =>
+    {
+        work.Erasures.Add(done);
+        work.MayUseReserve = true;
+    });
+
+    public void EraseIfRoom(Action<string> done) => Add(work => work.Erasures.Add(done));
 
     /// <summary>Interrupts the work, and waits for its thread.</summary>
     public void Dispose()
@@ -89,7 +97,7 @@ internal sealed class Reclaimer : IReclaimer, IDisposable
             try
             {
                 if (work.Erasures.Count > 0)
-                    Erase();
+                    Erase(work);
                 else
                     Reclaim(work);
             }
@@ -115,22 +123,43 @@ internal sealed class Reclaimer : IReclaimer, IDisposable
             _tombstones.CompactIfDue(sample.From, sample.To);
     }
 
-    private void Erase()
+    private void Erase(Work work)
     {
+        if (!work.MayUseReserve)
+            RequireRoom();
         var database = _tables.Database;
         var sequence = database.Sequence;
         EmptyLog();
         WaitWhile(() => database.HasSnapshotBefore(sequence));
         var old = Files("*.sst");
-        foreach (var table in Enum.GetValues<Table>())
-            database.Compact(table, null, null);
-        _end.Token.ThrowIfCancellationRequested();
+        CompactAll();
         old.AddRange([.. Files("MANIFEST-*"), .. Files("*.log")]);
         _tables.RenewManifest();
 
         // A scan keeps the files that it began with. A live file among the old ones is from a flush that ran beside the compaction.
         WaitWhile(() => old.Except(database.LiveFiles).Any(name => File.Exists(Path.Combine(_tables.Path, name))));
         Durable.SyncDirectory(_tables.Path);
+    }
+
+    private void RequireRoom()
+    {
+        _volume.Measure();
+        var bytes = Enum.GetValues<Table>().SelectMany(_tables.Database.FilesOf).Sum(file => file.Bytes);
+        if (_volume.Space is { } space && space.Free < bytes + space.Reserve)
+            throw new IOException($"a purge needs {(bytes + space.Reserve) >> 20} MiB free, and the disk has {space.Free >> 20}: add space");
+    }
+
+    // Without room, a compaction returns as if it had worked.
+    private void CompactAll()
+    {
+        var database = _tables.Database;
+        var earlierFiles = database.LiveFiles;
+        var earlierFailures = database.Failures;
+        foreach (var table in Enum.GetValues<Table>())
+            database.Compact(table, null, null);
+        _end.Token.ThrowIfCancellationRequested();
+        if (database.Failures > earlierFailures || database.LiveFiles.Intersect(earlierFiles).Any())
+            throw new IOException("its store could not write all files again: give the disk room for a second copy, and purge again");
     }
 
     private void EmptyLog()
@@ -168,6 +197,8 @@ internal sealed class Reclaimer : IReclaimer, IDisposable
         public List<Action<string>> Erasures { get; } = [];
 
         public (byte[] From, byte[]? To)? Tombstones { get; set; }
+
+        public bool MayUseReserve { get; set; }
 
         public bool EmptiesLog { get; set; }
 

@@ -64,7 +64,11 @@ public sealed class EntityLookTests(EntityLookTests.Shop shop, ITestOutputHelper
         await LinesAsync("projections", "pause", "archive");
         await shop.Tickets["purged"].Ask(new Do("erase"));
 
-        Assert.Contains(await LinesAsync("purge"), Has("^not purged: the read model of projection archive: paused"));
+        var shown = await LinesAsync("entity", "show", "tickets", "purged");
+        var failure = await shop.RunAsync("purge");
+
+        Assert.Contains(shown, Has("^waits +projection 'archive' is paused"));
+        Assert.Contains("the purge is not complete: projection 'archive' is paused", failure.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -216,6 +220,12 @@ public sealed class EntityLookTests(EntityLookTests.Shop shop, ITestOutputHelper
 
     public sealed class Archive : AtLeastOnceProjection<Ticket>
     {
-        protected override Task HandleAsync(ProjectedEvent change, CancellationToken cancellation) => Task.CompletedTask;
+        private readonly HashSet<string> _ids = [];
+
+        protected override Task HandleAsync(ProjectedEvent change, CancellationToken cancellation)
+        {
+            _ = change.Event is EntityErased ? _ids.Remove(change.EntityId) : _ids.Add(change.EntityId);
+            return Task.CompletedTask;
+        }
     }
 }

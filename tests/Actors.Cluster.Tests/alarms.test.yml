@@ -186,6 +186,14 @@ tests:
       - { expr: *firing, eval_time: 3m }
       - { expr: *firing, eval_time: 6m, exp_samples: [{ labels: '{alertname="ActorsBackupTwin"}', value: 1 }] }
 
+  - name: An erasure that misses its bound is seen at once
+    interval: 1m
+    input_series:
+      - { series: 'actors_erasure_overdue_seconds{node="n1"}', values: '0x4 30+60x5' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 3m }
+      - { expr: *firing, eval_time: 6m, exp_samples: [{ labels: '{alertname="ActorsErasureOverdue"}', value: 1 }] }
+
   - name: A projection that hangs or fails is seen, but not one that catches up
     interval: 30s
     input_series:

@@ -28,6 +28,10 @@ internal sealed record NewRun(string Kind)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Dictionary<string, string>? Map { get; init; }
 
+    /// <inheritdoc cref="RestoreOptions.UndoErasures"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? UndoErasures { get; init; }
+
     /// <summary>A date, a time and a zone. Left out when it is null, like <see cref="Replace"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Time { get; init; }

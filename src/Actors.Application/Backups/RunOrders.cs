@@ -18,6 +18,7 @@ internal static class RunOrders
         Require(order.Kind is "restore" || order.As is null, "as", "is only for a restore");
         Require(order.Kind is "restore" || order.Replace is not true, "replace", "is only for a restore");
         Require(order is { Kind: "restore" } or { Skip: null, Map: null }, "skip", "and map are only for a restore");
+        Require(order.Kind is "restore" || order.UndoErasures is null, "undoErasures", "is only for a restore");
         Require(order is { Kind: "restore" } or { Time: null, Cluster: null }, "time", "and cluster are only for a restore");
         Require(order.Time is null || PointTime.Parse(order.Time) is not null, "time", $"is wrong: {PointTime.Advice}");
         Require(order.Kind is not "backup" || order.Backup is null, "backup", "is only for a restore or a check");
@@ -56,6 +57,7 @@ internal static class RunOrders
                 Replace = order.Replace is true,
                 Skip = order.Skip ?? [],
                 Map = order.Map ?? [],
+                UndoErasures = order.UndoErasures ?? [],
             };
             return async (repository, progress, stop) => [await admin.RestoreAsync(repository, restore, progress, stop)];
         }

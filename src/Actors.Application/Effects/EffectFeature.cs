@@ -117,6 +117,8 @@ internal class EffectFeature : NodeFeature
         private async Task<byte[]> CallAsync(EffectOffer offer, CancellationToken cancellation)
         {
             PoolCompensation.BeginCall();
+            if (offer.CallerContext.Length > 0)
+                CallerContext.Parse(offer.CallerContext).MakeCurrent();
             var effect = new Effect<TEffect>(codec.Decode<TEffect>(offer.Value), new Guid(BitConverter.GetBytes(offer.Id)))
             {
                 Key = offer.Key,

@@ -25,11 +25,12 @@ namespace Actors.Persistence;
 /// At the eighth level, it stores an <see cref="EntityCommit"/>, and has a backlog.
 /// At the ninth level, a receipt can have a second id: see <see cref="EntityCommit.Alias"/>.
 /// It also parks a parcel that kills processes, and erases entities: see <see cref="ParcelMarks"/> and <see cref="Erasures"/>.
+/// At the tenth level, it knows which erasures are not complete: see <see cref="ErasureLedger"/>.
 /// </para>
 /// </remarks>
 [StateMachineName(MachineNames.Journal)]
 internal sealed class JournalMachine
-    : IStateMachine, IHasBaseLevel, ILossAware, IBackupAware, IKeepsDeletedData, INeedsNoGuard, IPrefetches, IHasBacklog
+    : IStateMachine, IHasBaseLevel, ILossAware, IBackupAware, IKeepsDeletedData, INeedsNoGuard, IPrefetches, IHasBacklog, IRepeatsErasures
 {
     public const int SecondLevel = 2;
     public const int ThirdLevel = 3;
@@ -72,7 +73,7 @@ internal sealed class JournalMachine
     public bool AddsData(ReadOnlySpan<byte> command) => (JournalRequest)command[0] is not
         (JournalRequest.DeleteEvents or JournalRequest.DeleteSnapshots or JournalRequest.Found or JournalRequest.ChangeRoster
             or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents or JournalRequest.DropKeptEvents
-            or JournalRequest.DiscardImport);
+            or JournalRequest.DiscardImport or JournalRequest.ChangeErasures);
 
     /// <summary>Projections subscribe to an empty journal too, and must not keep a backup out of it.</summary>
     public bool IsData(byte[] key, IStateReader state) => !key.AsSpan().SequenceEqual(JournalKeys.Subscriptions);
@@ -84,6 +85,16 @@ internal sealed class JournalMachine
         if (isAtEntities && (new Erasures(context).TryContinue() || Receipts.Purge(context.State)))
             return new PurgeStep(Point: null, Next: new byte[1]);
         return new Subscriptions(context).Purge(cursor);
+    }
+
+    public void Repeat(IReadOnlyList<ListedErasure> erasures, long time, ApplyContext context)
+    {
+        if (context.State.Level < TenthLevel)
+            throw new CommandRejectedException($"erasures can be repeated from level {TenthLevel} on: upgrade all nodes of the journal");
+        OnRestored(context);        // the subscriptions need their clock before the first deletion
+        var work = new Erasures(context);
+        foreach (var erasure in erasures)
+            work.Repeat(erasure, time);
     }
 
     public string? WhyKept(ReadOnlySpan<byte> command, IStateReader state)
@@ -147,6 +158,10 @@ internal sealed class JournalMachine
             case JournalRequest.NoteWaiter when context.State.Level >= NinthLevel:
                 context.Publish(News, Topics.Encode([Topics.Waiters]));
                 break;
+            case JournalRequest.ChangeErasures when context.State.Level >= TenthLevel:
+                ErasureLedger.Apply(ref reader, context, answer);
+                break;
+            case JournalRequest.ChangeErasures or JournalRequest.ReadUpkeep or JournalRequest.ReadErasures:
             case JournalRequest.CommitEntities or JournalRequest.ReadEntity or JournalRequest.MarkParcel or JournalRequest.NoteWaiter:
             case JournalRequest.DiscardImport or JournalRequest.ReadSummariesWithSums:
             case JournalRequest.Import or JournalRequest.ReadImport or JournalRequest.ReadSummaries:
@@ -177,9 +192,9 @@ internal sealed class JournalMachine
             case JournalRequest.ReadSnapshot: ReadSnapshot(ref reader, state, answer); break;
             case JournalRequest.ReadAll: ReadAll(ref reader, state, answer); break;
             case JournalRequest.ReadSlice: ReadSlice(ref reader, state, answer); break;
-            case JournalRequest.HasKeptEvents:
-                answer.Bool(Subscriptions.In(state).Exists(each => each.Count > 0) || Erasures.AnyUnfinished(state));
-                break;
+            case JournalRequest.HasKeptEvents: answer.Bool(JournalUpkeep.HasKeptEventsIn(state)); break;
+            case JournalRequest.ReadUpkeep: JournalUpkeep.Answer(state, answer); break;
+            case JournalRequest.ReadErasures: ErasureLedger.Answer(ref reader, state, answer); break;
             case JournalRequest.IsSubscriptionAtRest: answer.Bool(Subscriptions.IsAtRest(Subscriber.Read(ref reader), state)); break;
             case JournalRequest.ReadIds: ReadIds(reader.Int64(), state, answer); break;
             case JournalRequest.ReadGroups:
@@ -210,7 +225,7 @@ internal sealed class JournalMachine
         JournalRequest.ReadSnapshot or JournalRequest.ReadPart or JournalRequest.ReadEntity => QueryReads.Lookup,
         JournalRequest.ReadAll or JournalRequest.ReadSlice or JournalRequest.ReadIds => QueryReads.Scan,
         JournalRequest.ListIds or JournalRequest.ListSnapshots or JournalRequest.ReadDeletions => QueryReads.Scan,
-        JournalRequest.ReadSummaries or JournalRequest.ReadSummariesWithSums => QueryReads.Scan,
+        JournalRequest.ReadSummaries or JournalRequest.ReadSummariesWithSums or JournalRequest.ReadErasures => QueryReads.Scan,
         _ => QueryReads.InPlace,        // a few rows that all the others use too
     };
 

@@ -53,6 +53,9 @@ internal enum JournalRequest : byte
     /// <summary>It only publishes <see cref="Topics.Waiters"/>. From the ninth level on.</summary>
     NoteWaiter = 19,
 
+    /// <summary>An <see cref="EntityStore.ErasureStep"/>. From the tenth level on.</summary>
+    ChangeErasures = 20,
+
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,
@@ -72,4 +75,6 @@ internal enum JournalRequest : byte
     ReadEntity = 80,
     ReadOwners = 81,
     ReadDeletions = 82,
+    ReadUpkeep = 83,
+    ReadErasures = 84,
 }

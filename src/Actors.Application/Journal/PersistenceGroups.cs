@@ -20,6 +20,9 @@ internal sealed class PersistenceGroups(
     private readonly Dictionary<GroupId, JournalNews> _news = [];
     private int _warnings;
 
+    /// <summary>About once a minute for each group: its name, and its <see cref="JournalUpkeep.OldestErasure"/>.</summary>
+    public event Action<string, long?>? ErasuresSeen;
+
     public IReplicatedGroup Leases
     {
         get
@@ -116,7 +119,9 @@ internal sealed class PersistenceGroups(
             {
                 _journals[name] = known = (Start<JournalMachine>(name, "AddActors or AddReplication"), first);
                 var client = new JournalClient(known.Group, TimeProvider.System, NewsPatience);
-                KeptEventExpiry.Start(client, keepsFor, Jobs, TimeProvider.System);
+                var interval = ErasureBound.In(system.Settings.Config).Interval;
+                var pause = keepsFor > TimeSpan.Zero && keepsFor < interval ? keepsFor : interval;
+                KeptEventExpiry.Start(client, pause, Jobs, TimeProvider.System, oldest => ErasuresSeen?.Invoke(name, oldest));
                 if (name == first)
                     unfinished.Watch(client, Jobs);
             }

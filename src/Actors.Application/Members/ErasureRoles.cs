@@ -18,6 +18,11 @@ internal sealed class ErasureRoles(ActorSystem system, IHostedNode host)
     /// <summary>The member's version of the projection asks for erasures.</summary>
     public static string OfProjection(string name) => $"actors-erasures-{name}";
 
+    /// <summary>The member's version of the projection keeps nothing personal.</summary>
+    public static string OfImpersonal(string name) => $"actors-impersonal-{name}";
+
+    public bool IsImpersonal(string projection) => Find(member => member.HasRole(OfImpersonal(projection))) is not null;
+
     /// <summary>A member from before the last release that runs entities or is in the roster; null for none.</summary>
     /// <remarks>Such a client node greets as the last release does, so only its roles show it.</remarks>
     public string? FindOlderMember() => Find(static member =>

@@ -1,6 +1,7 @@
 using Actors.Calls;
 using Actors.Contracts;
 using Actors.EntityRuntime;
+using Actors.Erasing;
 using Actors.Flow;
 using Actors.Hosting;
 using Actors.Hosting.Http;
@@ -139,12 +140,14 @@ internal static class ApplicationParts
             Recoveries = parts.Recoveries,
             Inboxes = parts.Inboxes,
             Erasures = parts.ErasureRoles,
+            OnErased = parts.Plan.Find<ErasureFeature>()!.OnErased,
             Ids = parts.Plan.Features.OfType<IEntityFeature>().ToDictionary(feature => feature.Type, feature => feature.Ids),
             ChecksStates = parts.MessageCheck.IsOnSingleNode || !parts.Plan.Platform.HasSockets,
         });
 
-        public EntityViews EntityViews => parts.Once(_ =>
-            new EntityViews(parts.Declared is { Durable.Count: > 0 } ? parts.Entities : null, parts.Declared, parts.Services));
+        public EntityViews EntityViews => parts.Once(_ => new EntityViews(
+            parts.Declared is { Durable.Count: > 0 } ? parts.Entities : null, parts.Declared, parts.Services,
+            (id, group, stop) => parts.ErasureReport.OfAsync(id, group, stop)));
 
         // A simulated node must not depend on the real heap.
         public Passivator Passivator => parts.Once(() => new Passivator(
@@ -162,6 +165,36 @@ internal static class ApplicationParts
             var recoveries = new Recoveries(atOnce, parts.System.Scheduler, () => passivator.IsBehind);
             parts.Credit.HasRecoveryBacklog = () => recoveries.HasBacklog;
             return recoveries;
+        });
+    }
+
+    // Erasures.
+    extension(HostParts parts)
+    {
+        public ConfirmedPurge ConfirmedPurge =>
+            parts.Once(host => new ConfirmedPurge(host.Node, parts.ErasureSurvey, parts.Declared!.Topics.Values));
+
+        public ErasureWatch ErasureWatch => parts.Once(host =>
+        {
+            var purge = new AutomaticPurge(
+                host.Node, parts.ErasureBound, parts.ErasureSurvey, parts.Declared!.Topics.Values, parts.LogOf<AutomaticPurge>());
+            return new ErasureWatch(host.Node, parts.ErasureBound, parts.ErasureSurvey, purge, parts.ErasureListing);
+        });
+
+        private ErasureBound ErasureBound => ErasureBound.In(parts.System.Settings.Config);
+
+        private ErasureListing ErasureListing => parts.Once(host => new ErasureListing(host.Node, parts.ErasureSurvey));
+
+        private ErasureReport ErasureReport =>
+            parts.Once(host => new ErasureReport(host.Node, parts.ErasureBound, parts.ErasureSurvey, parts.ErasureListing));
+
+        private ErasureSurvey ErasureSurvey => parts.Once(host =>
+        {
+            var plugin = parts.System.Settings.Config.GetString(EntityHost.JournalSetting);
+            var entities = parts.Declared!.Durable.Values;
+            var readModels = new ReadModels(
+                host.Node, plugin, [.. parts.Plan.Features.OfType<IDeclaresProjection>()], entities, parts.ErasureRoles, parts.ProjectionAdmins);
+            return new ErasureSurvey(parts.Journals.DataOf(plugin), entities, readModels);
         });
     }
 

@@ -1,6 +1,7 @@
 using Actors.Calls;
 using Actors.Contracts;
 using Actors.EntityRuntime;
+using Actors.Erasing;
 using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.Persistence;
@@ -140,6 +141,7 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
             Add(() => new InboxFeature());
 
         Add(() => new BacklogHealth(declared.Durable.Values));
+        Add(() => new ErasureFeature(declared));
         foreach (var make in declared.Features)
             Add(() => make(services));
         if (HasCluster && !IsTest)

@@ -9,6 +9,7 @@ using Actors.Replication.Operations;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using Akka.Persistence.Query;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Persistence.Projections;
@@ -59,7 +60,7 @@ internal sealed class HostedProjections(
             FindJournal = journals.DataOf(source.Plugin).FindAsync,
             KeepsDeletedEventsFor = plugins.KeepsDeletedEventsFor(source.Plugin),
             NewsOf = journals.NewsOf,
-            Decode = ofEntities is null ? PlainDecoder(name, source) : ofEntities.Decode,
+            Decode = ofEntities is null ? PlainDecoder(name, source, settings) : ofEntities.Decode,
             FindForeignAsync = ofEntities is null ? ProjectionParts.ReadsAll : ofEntities.FindForeignAsync,
             SkipObstacle = unreadable => skips.Obstacle(unreadable.TypeName),
             Time = host.Node.Time,
@@ -76,9 +77,16 @@ internal sealed class HostedProjections(
     }
 
     // In a roll-out, the next version of the projection must hear of an erasure. So the slice waits, and moves to another node.
-    private DecodeEvent PlainDecoder(string name, Source source)
+    private DecodeEvent PlainDecoder(string name, Source source, ProjectionSettings settings)
     {
         var decoder = codecs.DecoderOf(source.Plugin);
+        if (settings.ReadsErasures)
+        {
+            return (stored, content, offset) => ErasureMark.Is(content)
+                ? [new EventEnvelope(offset, stored.Id, stored.Number, new EntityErased(), PayloadCodec.TimestampOf(content), tags: [])]
+                : decoder.Decode(stored, content, offset);
+        }
+
         return (stored, content, offset) => ErasureMark.Is(content) && erasures.FindReader(name) is { } reader
             ? throw new OperationFailedException(Outcome.Unavailable, $"this node would pass over an erasure, which {reader} asks for")
             : decoder.Decode(stored, content, offset);

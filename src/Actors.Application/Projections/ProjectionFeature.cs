@@ -4,6 +4,7 @@ using Actors.Membership;
 using Actors.Persistence.Members;
 using Actors.Replication;
 using Actors.Typed;
+using Actors.Typed.RoundTrips;
 using Akka.Configuration;
 using Akka.Hosting;
 
@@ -13,6 +14,7 @@ namespace Actors.Persistence.Projections;
 internal sealed class ProjectionFeature<T> : NodeFeature, IDeclaresProjection where T : class, IProjection
 {
     private static readonly Type[] Senders = [typeof(MessagingStateMachine<,>), typeof(StateMachine<,,>), typeof(AtLeastOnceProjection)];
+    private static readonly Type[] OfEntities = [typeof(IProjection<,>), typeof(DatabaseProjection<>), typeof(AtLeastOnceProjection<>)];
 
     public ProjectionFeature(string name, Source source, ProjectionSettings? settings)
     {
@@ -25,12 +27,25 @@ internal sealed class ProjectionFeature<T> : NodeFeature, IDeclaresProjection wh
 
         ProjectionName = name;
         settings = (settings ?? new ProjectionSettings()).Validated(name);
+        if (settings.ReadsErasures && source.TagName.Length > 0)
+            throw new ConfigurationException($"projection '{name}': an erasure has no tag, so leave out the source or ReadsErasures");
+        Source = source;
+        ReadsErasures = settings.ReadsErasures || Entity is not null;
         Steps = [StartStep.In(NodeStage.Application, parts => parts.Projections.Start<T>(name, source, settings))];
     }
 
     public string ProjectionName { get; }
 
     public bool CanSend => IsSender(typeof(T));
+
+    public Type Class => typeof(T);
+
+    public Source Source { get; }
+
+    public Type? Entity { get; } = typeof(T).GetInterfaces().Concat(StateFields.WithBases(typeof(T)))
+        .FirstOrDefault(type => type.IsGenericType && OfEntities.Contains(type.GetGenericTypeDefinition()))?.GenericTypeArguments[0];
+
+    public bool ReadsErasures { get; }
 
     public override IEnumerable<StartStep> Steps { get; }
 
@@ -46,8 +61,10 @@ internal sealed class ProjectionFeature<T> : NodeFeature, IDeclaresProjection wh
 
     public override void Configure(AkkaConfigurationBuilder akka)
     {
-        if (typeof(T).IsAssignableTo(typeof(IEntityProjection)))
+        if (ReadsErasures)
             NodeRole.Add(akka, ErasureRoles.OfProjection(ProjectionName));
+        if (typeof(T).IsDefined(typeof(KeepsNoPersonalDataAttribute), inherit: false))
+            NodeRole.Add(akka, ErasureRoles.OfImpersonal(ProjectionName));
     }
 
     /// <summary>Lets the group of the read model hold queries back until it has caught up.</summary>

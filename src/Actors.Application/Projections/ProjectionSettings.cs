@@ -11,7 +11,7 @@ public enum OnFailure
     /// <remarks>But an <see cref="AtLeastOnceProjection"/> waits for an operator, because each attempt may have effects.</remarks>
     Stop = 0,
 
-    /// <summary>The event is left out, logged and counted.</summary>
+    /// <summary>The event is left out, logged and counted. An erasure is never left out: its slice stops.</summary>
     /// <remarks>An unreadable event waits while the program of another member could read it, as during a roll-out.</remarks>
     Skip = 1,
 
@@ -54,6 +54,9 @@ public sealed record ProjectionSettings
 
     /// <summary>True lets it continue without events that were deleted before it read them. By default, it stops for an operator.</summary>
     public bool AcceptGaps { get; init; }
+
+    /// <summary>True gives a projection of all events an <see cref="EntityErased"/> for each erasure. One of a class always gets it.</summary>
+    public bool ReadsErasures { get; init; }
 
     internal Backoff Backoff => new(RetryAfter, LongestPause);
 

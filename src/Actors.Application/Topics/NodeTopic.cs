@@ -17,11 +17,12 @@ internal sealed class NodeTopic : ITopicEnd
     private readonly IBroadcastGroup _group;
     private readonly TimeSpan _timeout;
 
-    public NodeTopic(IBroadcastGroup group, long bufferBytes, TimeSpan timeout, Jobs jobs)
+    /// <param name="expired">See <see cref="TopicBuffer.Expired"/>.</param>
+    public NodeTopic(IBroadcastGroup group, long bufferBytes, TimeSpan timeout, Jobs jobs, Func<long> expired)
     {
         _group = group;
         _timeout = timeout;
-        _buffer = new TopicBuffer(bufferBytes, ListenerScheduler.OnThreadPool(), jobs.Stopping);
+        _buffer = new TopicBuffer(bufferBytes, ListenerScheduler.OnThreadPool(), jobs.Stopping) { Expired = expired };
         _caughtUpAt = FindEndAsync();
         jobs.Start($"keep the messages of {group.Settings.Id}", KeepAsync);
     }

@@ -57,6 +57,9 @@ internal sealed class TopicBuffer(long maxBytes, ListenerScheduler scheduler, Ca
     private long _last;
     private long _bytes;
 
+    /// <summary>The cursor up to which the topic has deleted its messages. A reader before it gets a gap.</summary>
+    public Func<long> Expired { get; init; } = () => 0;
+
     public long Last => Interlocked.Read(ref _last);
 
     /// <param name="start">See <see cref="TopicPage.StartOf"/>.</param>
@@ -110,6 +113,8 @@ internal sealed class TopicBuffer(long maxBytes, ListenerScheduler scheduler, Ca
             if (IsOfOtherRun(after))
                 return new TopicPage(_last, [default]);
 
+            while (_payloads.Count > 0 && _last - _payloads.Count < Expired())
+                _bytes -= _payloads.PopFront().Length;
             var before = _last - _payloads.Count;
             var isComplete = after >= before || (after == 0 && before == _start);
             List<ReadOnlyMemory<byte>> page = isComplete ? [] : [default];

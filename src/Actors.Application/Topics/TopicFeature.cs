@@ -2,8 +2,10 @@ using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using Actors.Broadcast;
 using Actors.Hosting;
+using Actors.Persistence;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Replication.Order;
 using Akka.Configuration;
 using Akka.Event;
 
@@ -27,7 +29,8 @@ internal interface ITopicEnd
 
 /// <summary>Starts a topic: as a member of its broadcast group on a node, and through gateways on a client.</summary>
 /// <param name="all">The topics of the process. They share its memory.</param>
-internal sealed class TopicFeature(string name, Type messages, IReadOnlyCollection<TopicFeature> all) : NodeFeature
+/// <param name="retention">Null for the bound of erasures.</param>
+internal sealed class TopicFeature(string name, Type messages, IReadOnlyCollection<TopicFeature> all, TimeSpan? retention) : NodeFeature
 {
     private static readonly Counter<long> Gaps =
         new Meter("Actors").CreateCounter<long>("actors.topic.gaps", description: "The gaps that the listeners of a topic have got");
@@ -46,6 +49,9 @@ internal sealed class TopicFeature(string name, Type messages, IReadOnlyCollecti
 
     /// <summary>Null on a client, and before the start.</summary>
     public NodeTopic? OnNode { get; private set; }
+
+    /// <inheritdoc cref="OnNode"/>
+    public TopicRetention? Retention { get; private set; }
 
     /// <inheritdoc cref="ITopicEnd.ListenAsync"/>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ListenAsync(long after, [EnumeratorCancellation] CancellationToken stop)
@@ -82,7 +88,13 @@ internal sealed class TopicFeature(string name, Type messages, IReadOnlyCollecti
         // The buffer holds the same bytes as the member does, and no copies.
         var broadcast = (BroadcastHandle)parts.Disk.Broadcast;
         var group = broadcast.Group(name);
-        OnNode = new NodeTopic(group, broadcast.BufferBytesOf(group.Settings.Id), timeout, node.Jobs)
+        var id = group.Settings.Id;
+        var deliveries = broadcast.CounterOf(id);
+        var hasLog = group.Settings.Spec.OrderedBy is Orderer.Log;
+        var log = hasLog ? new KeptMessages(node.ClientOf(ReplicatedOrderer.NameFor(id)), node.Id, node.Time) : null;
+        Retention = new TopicRetention(name, retention ?? ErasureBound.In(parts.System.Settings.Config).Limit, log, deliveries, node.Time);
+        Retention.Start(node.Jobs);
+        OnNode = new NodeTopic(group, broadcast.BufferBytesOf(id), timeout, node.Jobs, expired: () => hasLog ? deliveries.Expired : 0)
         {
             Gate = parts.Plan.ContractGate!,
         };

@@ -29,6 +29,7 @@ internal static class BackupBlock
         options.RestoreTime = Text(actors, "restore-time") is not [_, ..] time ? null
             : PointTime.Parse(time) ?? throw new ConfigurationException($"actors.restore-time is '{time}': {PointTime.Advice}");
         options.RestoreSkip = actors.Has("restore-skip") ? actors.List("restore-skip") : [];
+        options.RestoreUndoErasures = actors.Has("restore-undo-erasures") ? actors.List("restore-undo-erasures") : [];
         var map = actors.Block("restore-map");
         foreach (var name in map.Names)
             options.RestoreMap[name] = map.Text(name, "the present name");

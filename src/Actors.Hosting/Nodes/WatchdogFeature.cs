@@ -31,6 +31,12 @@ internal sealed class WatchdogFeature : NodeFeature
         if (host.Files is { } files)
         {
             jobs.RepeatAction("describe the store", LogSizeInterval, () => Describe(files, host.Labels));
+            if (host.Node.Root is { } root)
+            {
+                var idle = new IdleNodePurge(root.Local, files.Reclaimer, host.Labels, host.IsNew);
+                jobs.RepeatAction("purge a node without groups", WatchdogTick.Interval, idle.Tick);
+            }
+
             VolumeMeter.Report(files.Volume, host.Settings.Node.Value, jobs.Stopping);
 
             // The store measures as it writes. Compactions and other programs change the free space too.

@@ -30,6 +30,9 @@ public sealed partial class ReplicationOptions
     /// <summary>The present names of renamed groups and keyspaces, by their names in that backup.</summary>
     public IDictionary<string, string> RestoreMap { get; } = new Dictionary<string, string>();
 
+    /// <inheritdoc cref="RestoreOptions.UndoErasures"/>
+    public IReadOnlyList<string> RestoreUndoErasures { get; set; } = [];
+
     private RestoreOptions FirstRestore => new()
     {
         Backup = RestoreBackup.Length > 0 ? RestoreBackup : null,
@@ -37,6 +40,7 @@ public sealed partial class ReplicationOptions
         Cluster = RestoreCluster.Length > 0 ? RestoreCluster : null,
         Skip = [.. RestoreSkip],
         Map = RestoreMap.ToDictionary(),
+        UndoErasures = [.. RestoreUndoErasures],
     };
 
     private TimeSpan? BackupEvery => Backup.Every ?? (Backup.IncrementEvery is null ? null : TimeSpan.FromDays(1));
@@ -124,6 +128,8 @@ public sealed partial class ReplicationOptions
             "restore-backup names one point already: remove it, or remove restore-time and restore-cluster",
         _ when RestoreSkip.Count > 0 && RestoreFrom.Length == 0 => "restore-skip needs actors.restore-from: write both, or neither",
         _ when RestoreMap.Count > 0 && RestoreFrom.Length == 0 => "restore-map needs actors.restore-from: write both, or neither",
+        _ when RestoreUndoErasures.Count > 0 && RestoreFrom.Length == 0 =>
+            "restore-undo-erasures needs actors.restore-from: write both, or neither",
         _ when FirstRestore.MappingMistake() is { } mistake => $"restore-{mistake}",
         _ when Nodes.Count > RootRules.MaxNodes && (BackupEvery is not null || RestoreFrom.Length > 0) =>
             $"nodes: backups and restores need a cluster of at most {RootRules.MaxNodes} nodes",

@@ -30,6 +30,9 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
 
         /// <summary>Only a node's own target gets new ones.</summary>
         OfIncrement,
+
+        /// <inheritdoc cref="OfIncrement"/>
+        Erasures,
     }
 
     public string Name => target.Name;
@@ -46,7 +49,7 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
 
     public Task<byte[]?> ReadAsync(string path, int maxBytes, CancellationToken cancellation)
     {
-        Require((PlaceOf(path), isBackup) is (Place.Manifest, _) or (Place.Chunk or Place.OfIncrement, false), "read", path);
+        Require((PlaceOf(path), isBackup) is (Place.Manifest, _) or (Place.Chunk or Place.OfIncrement or Place.Erasures, false), "read", path);
         return target.ReadAsync(path, Math.Min(maxBytes, Manifest.MaxBytes), cancellation);
     }
 
@@ -106,6 +109,8 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
         [_, "chunks", var generation, var name] when IsNumber(generation) && Manifest.ChunkOf(name) is not null => Place.Mark,
         [_, ChainFolder.Parent, var chain] when Manifest.IsId(chain) => Place.Folder,
         [var cluster, ChainFolder.Parent, var chain, ..] when Manifest.IsId(chain) => PlaceIn(new ChainFolder(cluster, chain), path),
+        [_, ErasureList.Folder, var group] when ErasureList.IsGroupFolder(group) => Place.Folder,
+        [_, ErasureList.Folder, var group, var file] when ErasureList.IsGroupFolder(group) && ErasureList.IsFile(file) => Place.Erasures,
         _ => Place.Foreign,
     };
 

@@ -49,6 +49,8 @@ internal static class BackupsCommand
                 ? await RemoteRun.RunAsync(context, new NewRun("check") { Backup = id }, null)
                 : [.. (await ProgressView.ShowAsync(terminal, local.Repository.CheckAsync(id, progress), progress)).Select(BackupEntry.Of)];
             terminal.Print(backups.Select(each => $"{each.Id}  {(each.Damage is "" ? GoodLine(each, backups) : each.Damage)}"));
+            foreach (var warning in local is null ? [] : backups.SelectMany(each => each.Warnings))      // a remote run has printed them
+                await terminal.Error.WriteLineAsync($"warning: {warning}");
             return Verdict(backups);
         }, hasGroup: false);
     }

@@ -34,7 +34,7 @@ internal static class CommandOverview
         Section.Of("Look into an application", terminal,
         [
             EntityCommand.Create, JournalCommand.Create, ProjectionsCommand.Create, StateCommand.Create, BacklogCommand.Create,
-            ContractsCommand.Create,
+            ContractsCommand.Create, TopicCommand.Create,
         ]),
         Section.Of("Keys and messages", terminal,
         [

@@ -75,6 +75,18 @@ internal static class EntityCommand
         .. Table(["list", "id", "sent or due", "item", "name", "context", "payload"], entity.Waiting.Select(RowOf), "nothing waits"),
         .. entity.Waiting.Where(item => item.Trouble.Length > 0).Select(item => Cell($"{item.Subject}: {item.Trouble}")),
         .. entity.Remark is { } remark ? [remark] : Array.Empty<string>(),
+        .. entity.Erasure is { } erasure ? LinesOf(erasure) : [],
+    ];
+
+    private static IEnumerable<string> LinesOf(EntityErasureEntry erasure) =>
+    [
+        "",
+        .. TextTable.Lines(
+        [
+            ["erasure", "place"],
+            .. erasure.Done.Select(string[] (line) => ["done", Cell(line)]),
+            .. erasure.Waiting.Select(string[] (line) => ["waits", Cell(line)]),
+        ]),
     ];
 
     private static string[] RowOf(EntityEventEntry each) =>

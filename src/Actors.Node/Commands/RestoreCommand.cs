@@ -37,7 +37,12 @@ internal static class RestoreCommand
         };
         var skip = new Option<string[]>("--skip") { Description = "With --all: leaves a group or keyspace out", HelpName = "NAME" };
         var map = new Option<string[]>("--map") { Description = "With --all: renames a group or keyspace", HelpName = "OLD=NEW" };
-        var options = new RunOptions("restore", "--from", backup, time, cluster, name, replace, skip, map);
+        var undo = new Option<string[]>("--undo-erasure")
+        {
+            Description = "The persistence id of an entity that comes back although it was erased after the backup; '*' for all",
+            HelpName = "ID",
+        };
+        var options = new RunOptions("restore", "--from", backup, time, cluster, name, replace, skip, map, undo);
         var description = "Loads a backup into groups and keyspaces without keys. They serve no requests until the restore is complete. "
             + "If it was interrupted, run it again. Without FILE, the default of --timeout is 15";
         return ClientCommand.Create(terminal, "restore", description, [files, .. options.All], async context =>
@@ -60,6 +65,8 @@ internal static class RestoreCommand
                 order = order with { Replace = true };
             if (parsed.GetValue(skip) is [_, ..] skipped)
                 order = order with { Skip = skipped };
+            if (parsed.GetValue(undo) is [_, ..] undone)
+                order = order with { UndoErasures = undone };
             if (parsed.GetValue(map) is [_, ..] pairs)
                 order = order with { Map = MapOf(pairs) };
             var restored = await (paths.Length > 0 ? ShardRestore.RunAsync(context, order, paths) : options.RunAsync(context, order));

@@ -7,6 +7,7 @@ namespace AppNamespace;
 public sealed record CartsWith(string Item) : IQuery<long>;
 
 /// <summary>A replicated read model: how many carts hold each item. It counts each event exactly once.</summary>
+[KeepsNoPersonalData]       // a read model with data of a person must handle EntityErased instead
 [StateMachineName("demand")]        // backups have this name, so you can rename the class
 public sealed class Demand : StateMachine<ItemAdded, long>, IProjection<Cart, ItemAdded>, IAnswers<CartsWith, long>
 {

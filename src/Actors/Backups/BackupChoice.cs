@@ -17,9 +17,7 @@ internal sealed class BackupChoice(BackupRepository repository, RestoreOptions o
     /// <param name="points">All backups and increments of the target.</param>
     public async Task<Manifest> ChooseAsync(IEnumerable<StoredPoint> points)
     {
-        _timelines = ClusterTimeline.Of(repository, points, cancellation);
-        foreach (var timeline in _timelines)
-            await timeline.ReadAsync().ConfigureAwait(false);
+        await ReadTimelinesAsync(points).ConfigureAwait(false);
         var answers = new List<Answer>();
         foreach (var head in await HeadsAsync().ConfigureAwait(false))
         {
@@ -37,6 +35,25 @@ internal sealed class BackupChoice(BackupRepository repository, RestoreOptions o
         }
 
         return answers[0].Point ?? throw Refused(answers[0].Refusal);
+    }
+
+    /// <summary>The ids of the point's cluster, and of those that continue it on the line that the operator means.</summary>
+    public async Task<List<string>> ClustersFromAsync(Manifest point, IEnumerable<StoredPoint> points)
+    {
+        await ReadTimelinesAsync(points).ConfigureAwait(false);
+        var lines = (await HeadsAsync().ConfigureAwait(false)).Select(LineOf).Where(line => line.Exists(each => each.Id == point.ClusterId));
+        var later = lines.Select(line => line.TakeWhile(each => each.Id != point.ClusterId).ToList()).ToList();
+
+        // Where the point's cluster is the end of a line itself, the others are copies for staging.
+        var successors = later.Exists(line => line.Count == 0) ? [] : later.SelectMany(line => line).Select(each => each.Id);
+        return [.. successors.Prepend(point.ClusterId).Distinct()];
+    }
+
+    private async Task ReadTimelinesAsync(IEnumerable<StoredPoint> points)
+    {
+        _timelines = ClusterTimeline.Of(repository, points, cancellation);
+        foreach (var timeline in _timelines)
+            await timeline.ReadAsync().ConfigureAwait(false);
     }
 
     /// <summary>The clusters at the ends of the lines that the operator could mean.</summary>

@@ -66,6 +66,8 @@ public sealed record BackupOptions
 /// <summary>What to restore.</summary>
 public sealed record RestoreOptions
 {
+    internal const string AllErasures = "*";
+
     /// <summary>By default all that the backup has.</summary>
     public BackupSelection Selection { get; init; } = new();
 
@@ -91,6 +93,9 @@ public sealed record RestoreOptions
 
     /// <summary>For a restore of everything: the present names of renamed groups and keyspaces, by their names in the backup.</summary>
     public IReadOnlyDictionary<string, string> Map { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>The persistence ids of entities that come back although they were erased after the point; <c>*</c> for all.</summary>
+    public IReadOnlyList<string> UndoErasures { get; init; } = [];
 
     /// <summary>Tells different values of <see cref="Skip"/> and <see cref="Map"/> apart; 0 without any.</summary>
     internal long Fingerprint

@@ -74,14 +74,19 @@ public sealed class BackupRepository
     /// <summary>Reads every chunk. <see cref="BackupSummary.Damage"/> says for each backup why it cannot be restored.</summary>
     /// <remarks>
     /// It marks each bad chunk in the target, so that no new backup uses it. The first bad increment of a backup follows that backup in
-    /// the result.
+    /// the result. The first summary has a warning if the target may keep the files of removed backups.
     /// </remarks>
     /// <param name="backup">The id of a backup, or of one of its increments; null for all. A chunk that several have is read once.</param>
     /// <param name="progress">Starts again for each backup.</param>
     /// <param name="cancellation">Stops the check.</param>
     public async Task<IReadOnlyList<BackupSummary>> CheckAsync(
-        string? backup = null, IProgress<BackupProgress>? progress = null, CancellationToken cancellation = default) =>
-        await new BackupSurvey(WithPresentKeys(), cancellation).CheckAsync(backup, progress).ConfigureAwait(false);
+        string? backup = null, IProgress<BackupProgress>? progress = null, CancellationToken cancellation = default)
+    {
+        var summaries = await new BackupSurvey(WithPresentKeys(), cancellation).CheckAsync(backup, progress).ConfigureAwait(false);
+        if (summaries.Count > 0 && await Target.WhyDeletedFilesStayAsync(cancellation).ConfigureAwait(false) is { } line)
+            summaries[0] = summaries[0] with { Warnings = [.. summaries[0].Warnings, line] };
+        return summaries;
+    }
 
     /// <summary>A copy with the keys that the files have now. An operation uses one copy from its beginning to its end.</summary>
     internal BackupRepository WithPresentKeys()
@@ -131,6 +136,13 @@ public sealed class BackupRepository
         if (manifest is null || (needsParts && !manifest.PartsOf(selection).Any()))
             throw Refused($"backup {id} lacks {selection}: see 'actors backups list'");
         return await Chain.ReadAsync(this, manifest, cancellation).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="BackupChoice.ClustersFromAsync"/>
+    internal async Task<List<string>> TimelineFromAsync(Manifest point, RestoreOptions options, CancellationToken cancellation)
+    {
+        var points = await PointsAsync(withIncrements: true, cancellation).ConfigureAwait(false);
+        return await new BackupChoice(this, options, cancellation).ClustersFromAsync(point, points).ConfigureAwait(false);
     }
 
     /// <summary>What a cluster records when it is restored from this point.</summary>

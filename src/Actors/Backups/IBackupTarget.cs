@@ -25,6 +25,9 @@ public interface IBackupTarget
 
     /// <summary>Removes a file, if it exists.</summary>
     Task DeleteAsync(string path, CancellationToken cancellation);
+
+    /// <summary>Says in one line why removed files may stay for good, as in a bucket with versioning. By default null.</summary>
+    Task<string?> WhyDeletedFilesStayAsync(CancellationToken cancellation) => Task.FromResult<string?>(null);
 }
 
 /// <summary>A file or folder in the listing of an <see cref="IBackupTarget"/>.</summary>

@@ -30,6 +30,19 @@ internal sealed class PatientTarget(IBackupTarget target, TimeProvider time) : I
     public Task DeleteAsync(string path, CancellationToken cancellation) =>
         EndedAsync(stop => target.DeleteAsync(path, stop), FileLimit, cancellation, mayRetry: false);
 
+    public async Task<string?> WhyDeletedFilesStayAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            var line = await EndedAsync(target.WhyDeletedFilesStayAsync, FileLimit, cancellation).Unwrap().ConfigureAwait(false);
+            return line is null ? null : $"{Name} keeps removed backups, and so erased data: {line}";
+        }
+        catch (OperationFailedException e)
+        {
+            return $"removed backups may stay for good, because the target's rules cannot be read: {e.Message}";
+        }
+    }
+
     private async Task<T> EndedAsync<T>(
         Func<CancellationToken, T> start, TimeSpan limit, CancellationToken cancellation, bool mayRetry = true)
         where T : Task

@@ -55,6 +55,8 @@ internal sealed class BroadcastHandle : IBroadcast
     /// <inheritdoc cref="BroadcastEnvironment.BufferBytesOf"/>
     public long BufferBytesOf(GroupId id) => _environment.BufferBytesOf(Group(id).Settings);
 
+    public DeliveryCounter CounterOf(GroupId id) => _environment.CounterOf(id);
+
     /// <summary>See <see cref="MoveMembers"/>. This node must have a participant of the group.</summary>
     public Task<string> MoveAsync(
         GroupId group, IReadOnlyList<NodeId> leaving, IReadOnlyList<NodeId> dead, IReadOnlyList<NodeId> candidates)

@@ -91,6 +91,9 @@ public sealed record BroadcastSettings
     /// <summary>This node's private key and the public keys of all members. <see cref="FaultModel.Byzantine"/> needs them, and other fault models refuse them.</summary>
     public IMemberKeys? Keys { get; init; }
 
+    /// <summary>True for a topic. If a log orders it, each message is stored with its time.</summary>
+    internal bool HasRetention { get; init; }
+
     /// <summary>With agreed views: any node of the cluster may join, whichever nodes <see cref="MayJoin"/> names.</summary>
     internal bool IsOpen { get; init; }
 

@@ -31,6 +31,9 @@ internal sealed class DeliveredLog(int kept, long keptBytes, ParticipantId membe
         _listeners.RemoveAll(request => !request.Listener(delivered));
     }
 
+    /// <summary>No later listener gets the messages up to this position of a log.</summary>
+    public void Expire(long position) => counter.Expired = Math.Max(counter.Expired, position);
+
     /// <summary>The kept messages of <paramref name="origin"/> with a number above <paramref name="sequence"/>.</summary>
     public IEnumerable<Delivered> Of(ParticipantId origin, long sequence) =>
         _log.Where(delivered => delivered.Missed == 0 && delivered.Id.Origin == origin && delivered.Id.Sequence > sequence);
@@ -45,6 +48,8 @@ internal sealed class DeliveredLog(int kept, long keptBytes, ParticipantId membe
 
     public void Add(Listen request)
     {
+        while (_log.TryPeek(out var oldest) && _countedBefore + oldest.Position <= counter.Expired)
+            _bytes -= _log.Dequeue().Payload.Length;
         var after = request.After ?? Last;
         if (request.IsFromCounter)
             after -= _countedBefore;

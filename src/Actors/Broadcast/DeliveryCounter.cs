@@ -5,6 +5,14 @@ namespace Actors.Broadcast;
 internal sealed class DeliveryCounter
 {
     private long _value;
+    private long _expired;
+
+    /// <summary>No listener gets the deliveries up to this value any more.</summary>
+    public long Expired
+    {
+        get => Volatile.Read(ref _expired);
+        set => Volatile.Write(ref _expired, value);
+    }
 
     public long Value
     {

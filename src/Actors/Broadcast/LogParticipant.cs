@@ -201,6 +201,7 @@ internal sealed class LogParticipant : Participant
         _isReading = false;
         if (page is null)
             return;     // the next tick reads again
+        Deliveries.Expire(page.Expired);
         if (page.Forgotten > _place)
             Skip(page.Forgotten);
         var before = _place;

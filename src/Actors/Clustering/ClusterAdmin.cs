@@ -5,6 +5,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
+using Actors.Replication.Order;
 using Actors.Sharding;
 using static Actors.Replication.Operations.GroupOperator;
 
@@ -129,6 +130,14 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
         new StateRepair(self, this, group, node, cancellation).ReplaceAsync(source);
 
     public Task<PurgeResult> PurgeAsync(CancellationToken cancellation = default) => Groups.PurgeAsync(CopyLimit, cancellation);
+
+    public Task EmptyTopicAsync(string name, CancellationToken cancellation = default)
+    {
+        var group = self.Broadcast?.Group(new GroupId(name)) ?? throw new KeyNotFoundException($"{self.Id} has no topic '{name}'");
+        return group.Settings.Spec.OrderedBy is Orderer.Log
+            ? new KeptMessages(self.ClientOf(ReplicatedOrderer.NameFor(group.Settings.Id)), self.Id, self.Time).EmptyAsync(cancellation)
+            : throw Refused($"'{name}' has no log, so its messages are in no file: they end with the memory of its members");
+    }
 
     public Task DeleteRetiredAsync(string name, bool isKeyspace = false, CancellationToken cancellation = default)
     {

@@ -141,7 +141,8 @@ internal abstract class ClusterNode : ILocalGroups
 
     protected abstract GroupHandle Start(GroupSettings group, bool isShard);
 
-    protected virtual bool Leads(GroupId group) => false;
+    /// <summary>Only a belief: another node may lead by now.</summary>
+    public virtual bool Leads(GroupId group) => false;
 
     protected virtual NodesChanged NodesFor(GroupId group)
     {

@@ -157,7 +157,7 @@ internal sealed class DiskNode : ClusterNode, IGroupHost
 
     protected override void Deliver(object message) => Replicas.Tell(message, ActorRefs.NoSender);
 
-    protected override bool Leads(GroupId group) => _roles.GetValueOrDefault(group) is ReplicaRole.Primary or ReplicaRole.Head;
+    public override bool Leads(GroupId group) => _roles.GetValueOrDefault(group) is ReplicaRole.Primary or ReplicaRole.Head;
 
     // The actor hears of the group first, because a caller that finds it may use it at once.
     protected override GroupHandle Start(GroupSettings group, bool isShard)

@@ -26,7 +26,10 @@ internal sealed class NodeBroadcast
             Clock = parts.Clock,
             Seed = parts.Random.Next(),
             Orderer = group =>
-                new ReplicatedOrderer(ReplicatedOrderer.NameFor(group.Id), replicas, group.DeliveredKept, group.MaxBufferedBytes),
+                new ReplicatedOrderer(ReplicatedOrderer.NameFor(group.Id), replicas, group.DeliveredKept, group.MaxBufferedBytes)
+                {
+                    Clock = group.HasRetention ? parts.Time : null,
+                },
             Views = new ReplicatedRegister(replicas, ReplicatedRegister.Views),
             ClusterNodes = nodes,
             GroupBytes = parts.Disk?.Memory?.DeliveriesOf(groups.Count(group => group.Includes(parts.Node))) ?? long.MaxValue,

@@ -29,7 +29,14 @@ internal sealed record OrderedEntries(long First, NodeId Node, long Incarnation,
 /// <param name="Forgotten">The places up to this one are not kept any more.</param>
 /// <param name="Last">The last place that was given, as far as the answering replica knows.</param>
 /// <param name="Entries">In order and without gaps.</param>
-internal sealed record OrderPage(long Forgotten, long Last, IReadOnlyList<OrderedEntries> Entries);
+internal sealed record OrderPage(long Forgotten, long Last, IReadOnlyList<OrderedEntries> Entries)
+{
+    /// <summary>The places up to this one were deleted for their age or by an operator. No member may hand them out any more.</summary>
+    public long Expired { get; init; }
+
+    /// <summary>When the first of the entries was published, in milliseconds since 1970; 0 if that is not known.</summary>
+    public long FirstTime { get; init; }
+}
 
 /// <summary>One order for the entries of several nodes. It is the same wherever it is read. Total-order broadcast needs this of a replicated log.</summary>
 /// <remarks>Each callback is called once, on another thread. It must only pass on what it gets.</remarks>

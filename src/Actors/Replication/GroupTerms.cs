@@ -80,6 +80,9 @@ internal static class GroupLevel
     public const int EqualKeys = 8;
     public const int KeptChanges = 8;
     public const int OnlyHandlers = 8;
+    public const int ErasureBounds = 8;
+    public const int ExpiringMessages = 8;
+    public const int ProjectedContexts = 8;
 
     /// <summary>The highest level of <see cref="ReleaseVersions.OldestPeer"/>. So every node knows it.</summary>
     public const int Base = Regions;

@@ -12,4 +12,7 @@ internal interface IReclaimer
     /// <summary>Removes every row from the files that was deleted or overwritten before this call. It waits for older snapshots.</summary>
     /// <param name="done">Gets an empty text or the reason of a failure, on any thread.</param>
     void Erase(Action<string> done);
+
+    /// <summary>As <see cref="Erase"/>, but it fails at once if a second copy of the files would use the disk's reserve.</summary>
+    void EraseIfRoom(Action<string> done);
 }

@@ -45,19 +45,32 @@ internal sealed record EffectHead(BacklogList List, long Time)
 /// <param name="Key">The application's own key.</param>
 internal sealed record EffectNote(UInt128 Id, string? Key, StoredTrace Trace)
 {
+    private const int HasKey = 1;
+    private const int HasContext = 2;
+
+    /// <inheritdoc cref="MachineCall.CallerContext"/>
+    public string CallerContext { get; init; } = "";
+
     public static EffectNote Decode(byte[] value)
     {
         var r = new ByteReader(value);
-        return new(r.UInt128(), r.Bool() ? r.Text() : null, StoredTrace.Read(ref r));
+        var id = r.UInt128();
+        var fields = r.Byte();
+        var key = (fields & HasKey) != 0 ? r.Text() : null;
+        var context = (fields & HasContext) != 0 ? r.Text() : "";
+        return new(id, key, StoredTrace.Read(ref r)) { CallerContext = context };
     }
 
     public byte[] Encode()
     {
         var w = new ByteWriter(64);
         w.UInt128(Id);
-        w.Bool(Key is not null);
+        var keyFlag = Key is null ? 0 : HasKey;
+        w.Byte((byte)(CallerContext.Length > 0 ? keyFlag | HasContext : keyFlag));
         if (Key is not null)
             w.Text(Key);
+        if (CallerContext.Length > 0)
+            w.Text(CallerContext);
         Trace.Write(w);
         return w.ToArray();
     }

@@ -134,7 +134,8 @@ internal sealed class EffectOutbox(MachineCall call)
         if (!IsInBacklog)
             return;
         var id = XxHash128.HashToUInt128(BitConverter.GetBytes(call.Context.UniqueId), position);
-        call.Context.State.Put(RowKeys.EffectNote(position), new EffectNote(id, key, call.Context.Trace).Encode());
+        var note = new EffectNote(id, key, call.Context.Trace) { CallerContext = call.CallerContext };
+        call.Context.State.Put(RowKeys.EffectNote(position), note.Encode());
         Adopt();
     }
 

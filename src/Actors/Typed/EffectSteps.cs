@@ -28,6 +28,7 @@ internal sealed class EffectSteps(MachineCall call, EffectOutbox outbox, Action<
             ShardKey = Encoding.UTF8.GetString(call.State.ShardKey),
             IsLegacy = note is null,
             Trace = note?.Trace ?? default,
+            CallerContext = note?.CallerContext ?? "",
         };
     }
 

@@ -50,6 +50,9 @@ internal sealed class MachineCall(IValueCodec codec) : ICallState
     /// <summary>True for an event that a rebuild repeats without its messages and effects.</summary>
     public bool IsReplay { get; set; }
 
+    /// <summary>While a projection applies an event, the context of that event's request as JSON. Otherwise empty.</summary>
+    public string CallerContext { get; set; } = "";
+
     /// <summary>The projection whose read model this is; null for any other state machine. Only queries depend on it.</summary>
     public string? Projection { get; set; }
 

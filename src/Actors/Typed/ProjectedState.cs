@@ -45,6 +45,10 @@ internal enum ProjectStep : byte
 
     /// <summary>A query for the <see cref="CatchUpMark"/>. It needs no fence, and is never a command.</summary>
     HasCaughtUp = 8,
+
+    /// <summary>As <see cref="CommitParts"/>, with the context of its event before each command.</summary>
+    /// <remarks>It needs <see cref="GroupLevel.ProjectedContexts"/>.</remarks>
+    CommitPartsWithContexts = 9,
 }
 
 /// <summary>The offsets of projections, in the state that their events change.</summary>
@@ -74,8 +78,9 @@ internal static class ProjectedState
     /// <inheritdoc cref="ITakesBatches.PartsOf"/>
     public static List<BatchPart>? PartsOf(ReadOnlyMemory<byte> request)
     {
-        if (request.Span is not [(byte)TypedRequest.Project, (byte)ProjectStep.CommitParts, ..])
+        if (request.Span is not [(byte)TypedRequest.Project, (byte)ProjectStep.CommitParts or (byte)ProjectStep.CommitPartsWithContexts, ..])
             return null;
+        var blocksPerCall = request.Span[1] is (byte)ProjectStep.CommitParts ? 1 : 2;
         var reader = new ByteReader(request[2..]);
         reader.Text();      // the projection
         reader.Raw(sizeof(byte) + sizeof(long) + sizeof(bool));     // the slice, its fence and the flag
@@ -86,7 +91,7 @@ internal static class ProjectedState
             var calls = 0;
             for (var commands = new ByteReader(reader.Block()); commands.Remaining > 0; commands.Block())
                 calls++;
-            parts.Add(new BatchPart(calls, reader.Remaining));
+            parts.Add(new BatchPart(calls / blocksPerCall, reader.Remaining));
         }
 
         return parts;
@@ -115,6 +120,7 @@ internal static class ProjectedState
                 ApplyAll(request.AsMemory(^reader.Remaining..), isReplay: step is ProjectStep.Replay);
                 return [];
             case ProjectStep.CommitParts when call.State.LibraryLevel >= GroupLevel.DivisibleBatches:
+            case ProjectStep.CommitPartsWithContexts when call.State.LibraryLevel >= GroupLevel.ProjectedContexts:
                 var isReplay = reader.Bool();
                 var parts = 0;
                 for (; reader.Remaining > 0 && call.Context.Record?.TryEndBatch(reader.Remaining) is not true; parts++)
@@ -145,11 +151,15 @@ internal static class ProjectedState
             try
             {
                 for (var each = new ByteReader(commands); each.Remaining > 0;)
+                {
+                    call.CallerContext = step is ProjectStep.CommitPartsWithContexts ? each.Text() : "";
                     call.Run(origin, each.Block().Span, apply);
+                }
             }
             finally
             {
                 call.IsReplay = false;
+                call.CallerContext = "";
             }
         }
     }

@@ -99,6 +99,7 @@ public sealed class UpgradeOracleTests : NotebookTest
 
     private sealed record Seen(string Reader, EventEnvelope Envelope);
 
+    [KeepsNoPersonalData]
     private sealed class Sums : StateMachine<Addend, long>, IProjection<Addend>
     {
         public Addend? CommandOf(EventEnvelope envelope) => envelope.Event is Spent spent ? new(envelope.PersistenceId, spent.Cents) : null;
@@ -106,6 +107,7 @@ public sealed class UpgradeOracleTests : NotebookTest
         protected override long Apply(Addend command) => Counter(command.Id).Add(command.Cents);
     }
 
+    [KeepsNoPersonalData]
     private sealed class Handler(Knobs knobs) : AtLeastOnceProjection
     {
         protected override Task HandleAsync(EventEnvelope envelope, CancellationToken cancellation)
@@ -115,6 +117,7 @@ public sealed class UpgradeOracleTests : NotebookTest
         }
     }
 
+    [KeepsNoPersonalData]
     private sealed class Database(Knobs knobs, DbDataSource database) : DatabaseProjection(database)
     {
         protected override Task HandleAsync(IReadOnlyList<EventEnvelope> events, DbTransaction transaction, CancellationToken cancellation)

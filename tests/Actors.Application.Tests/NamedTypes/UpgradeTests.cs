@@ -212,6 +212,7 @@ public sealed class UpgradeTests : NotebookTest
             Task.FromResult<SpendV1?>(new SpendV1((int)(2 * effect.Value.Cents / 100)));
     }
 
+    [KeepsNoPersonalData]
     private sealed class Watcher(Knobs knobs) : AtLeastOnceProjection
     {
         protected override Task HandleAsync(EventEnvelope envelope, CancellationToken cancellation)

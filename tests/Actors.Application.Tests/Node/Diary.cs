@@ -77,6 +77,7 @@ internal sealed class Diary : ReceivePersistentActor
 
 internal sealed record AllLines : IQuery<long>;
 
+[KeepsNoPersonalData]
 internal sealed class LineCount : StateMachine<Written, long>, IProjection<Written>, IAnswers<AllLines, long>
 {
     public Written? CommandOf(EventEnvelope envelope) => envelope.Event as Written;

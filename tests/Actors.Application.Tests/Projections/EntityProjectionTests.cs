@@ -16,7 +16,7 @@ internal sealed record TextsOf(string Book) : IQuery<string[]>;
 /// <summary>The lines of each notebook.</summary>
 internal sealed class Shelf : StateMachine<Shelved, bool>, IProjection<Notebook, Shelved>, IAnswers<TextsOf, string[]>
 {
-    public Shelved CommandOf(ProjectedEvent change) => new(change.EntityId, (change.Event as Jotted)?.Text);
+    public Shelved CommandOf(ProjectedEvent change) => new(change.EntityId, change.Event is EntityErased ? null : ((Jotted)change.Event).Text);
 
     public string[] Answer(TextsOf query) => [.. List<string>(query.Book)];
 
@@ -202,6 +202,7 @@ public sealed class EntityProjectionTests : NotebookTest
     {
         protected override Task HandleAsync(ProjectedEvent change, CancellationToken cancellation)
         {
+            Assert.True(change.Event is Jotted or EntityErased);
             knobs.Seen.Enqueue(change);
             return Task.CompletedTask;
         }
@@ -212,6 +213,7 @@ public sealed class EntityProjectionTests : NotebookTest
         protected override Task HandleAsync(ProjectedEvent change, CancellationToken cancellation) => Task.CompletedTask;
     }
 
+    [KeepsNoPersonalData]
     private sealed class Released(Knobs knobs) : AtLeastOnceProjection
     {
         protected override Task HandleAsync(EventEnvelope envelope, CancellationToken cancellation)

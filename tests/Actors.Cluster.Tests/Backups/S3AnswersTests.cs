@@ -55,6 +55,38 @@ public sealed class S3AnswersTests : IAsyncLifetime
         Assert.Equal(isTransient, failure is TransientTargetException);
     }
 
+    [Theory, Gate]
+    [InlineData("", null, null)]
+    [InlineData("Enabled", null, "NoncurrentVersionExpiration")]
+    [InlineData("Suspended", null, "NoncurrentVersionExpiration")]
+    [InlineData("Enabled", "<Status>Enabled</Status><Filter><Prefix></Prefix></Filter>", null)]
+    [InlineData("Enabled", "<Status>Enabled</Status><Filter><Prefix>shop/</Prefix></Filter>", null)]
+    [InlineData("Enabled", "<Status>Enabled</Status><Filter><Prefix>logs/</Prefix></Filter>", "NoncurrentVersionExpiration")]
+    [InlineData("Enabled", "<Status>Enabled</Status><Prefix>logs/</Prefix>", "NoncurrentVersionExpiration")]
+    [InlineData("Enabled", "<Status>Enabled</Status><Filter><Tag><Key>a</Key><Value>b</Value></Tag></Filter>", "NoncurrentVersionExpiration")]
+    [InlineData("Enabled", "<Status>Disabled</Status><Filter></Filter>", "NoncurrentVersionExpiration")]
+    [InlineData("Enabled", "denied", "rules cannot be read: s3://backups/shop: access is denied: allow s3:GetBucketVersioning")]
+    public async Task A_target_says_when_no_rule_expires_the_versions_of_removed_backups(string versioning, string? rule, string? advice)
+    {
+        const string Expiry = "<NoncurrentVersionExpiration><NoncurrentDays>7</NoncurrentDays></NoncurrentVersionExpiration>";
+        var status = versioning is "" ? "" : $"<Status>{versioning}</Status>";
+        _server.MapGet("/backups", (HttpRequest request) => rule switch
+        {
+            _ when request.Query.ContainsKey("versioning") => Xml($"<VersioningConfiguration>{status}</VersioningConfiguration>", 200),
+            null => Xml("<Error><Code>NoSuchLifecycleConfiguration</Code></Error>", 404),
+            "denied" => Xml("<Error><Code>AccessDenied</Code></Error>", 403),
+            _ => Xml($"<LifecycleConfiguration><Rule>{rule}{Expiry}</Rule></LifecycleConfiguration>", 200),
+        });
+        using var target = await StartAsync("s3://backups/shop");
+
+        var line = await new BackupRepository(target).Target.WhyDeletedFilesStayAsync(default);
+
+        Assert.Equal(advice is null, line is null);
+        Assert.Contains(advice ?? "", line ?? "");
+
+        static IResult Xml(string text, int code) => Results.Text(text, "text/xml", null, code);
+    }
+
     [Fact]
     public async Task A_download_that_breaks_off_is_a_transient_failure()
     {
@@ -115,9 +147,9 @@ public sealed class S3AnswersTests : IAsyncLifetime
 
     private static IResult Listing(string rows) => Results.Text($"<ListBucketResult>{rows}</ListBucketResult>", "text/xml");
 
-    private async Task<S3Target> StartAsync()
+    private async Task<S3Target> StartAsync(string url = "s3://backups")
     {
         await _server.StartAsync();
-        return new S3Target("s3://backups", Url) { Credentials = new BasicAWSCredentials("tester", "for-tests"), Region = "us-east-1" };
+        return new S3Target(url, Url) { Credentials = new BasicAWSCredentials("tester", "for-tests"), Region = "us-east-1" };
     }
 }

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Builder;
 namespace Actors.Cluster.Tests;
 
 /// <summary>An application with entities, timers and a projection. It also compiles against release 0.4.0.</summary>
-internal static class ClubProgram
+internal static partial class ClubProgram
 {
     public static Task RunAsync(string[] arguments) => Build<Member>(arguments, version: 1, declare: _ => { }).RunAsync();
 
@@ -71,7 +71,7 @@ internal static class ClubProgram
         protected override Diary Apply(Diary state, object change) => new([.. state.Lines, ((LineAdded)change).Text]);
     }
 
-    private sealed class LineCount : StateMachine<LineAdded, long>, IProjection<LineAdded>, IAnswers<CountLines, long>
+    private sealed partial class LineCount : StateMachine<LineAdded, long>, IProjection<LineAdded>, IAnswers<CountLines, long>
     {
         // The cast fails on the mark of an erasure, which this kind of projection must never get.
         public LineAdded CommandOf(EventEnvelope envelope) => (LineAdded)envelope.Event;

@@ -49,8 +49,9 @@ internal static class ErasingClubProgram
 
     private sealed class Authors : StateMachine<Signed, bool>, IProjection<ErasingMember, Signed>, IAnswers<AuthorsOf, string[]>
     {
-        public Signed CommandOf(ProjectedEvent change) =>
-            new(change.EntityId, change.Event is LineAdded added ? $"{added.Text} by {change.Context["user"] ?? "nobody"}" : null);
+        public Signed CommandOf(ProjectedEvent change) => change.Event is EntityErased
+            ? new(change.EntityId, Line: null)
+            : new(change.EntityId, $"{((LineAdded)change.Event).Text} by {change.Context["user"] ?? "nobody"}");
 
         public string[] Answer(AuthorsOf query) => [.. List<string>(query.Id)];
 
@@ -63,4 +64,11 @@ internal static class ErasingClubProgram
             return true;
         }
     }
+}
+
+// The earlier release lacks this attribute, and compiles only the other file.
+internal static partial class ClubProgram
+{
+    [KeepsNoPersonalData]
+    private sealed partial class LineCount;
 }

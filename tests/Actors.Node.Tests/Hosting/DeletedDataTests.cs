@@ -54,9 +54,8 @@ public sealed class DeletedDataTests
 
         RocksDbStore.Quarantine(nodes.FolderOf(3));
         await nodes.StartAsync();
-        var purge = await nodes[2].PurgeAsync(Limit, default);
-        Assert.Equal("n1 n2 n3", string.Join(' ', purge.Nodes));
-        Assert.Equal(["n3 has quarantine-1 in its data folder"], purge.Remains);
+        failure = await Assert.ThrowsAsync<OperationFailedException>(() => nodes[2].PurgeAsync(Limit, default));
+        Assert.Equal("the purge is not complete: n3 has quarantine-1 in its data folder", failure.Message);
         Directory.Delete(Path.Combine(nodes.FolderOf(3), "quarantine-1"), recursive: true);
         Assert.Empty(Holders(nodes));
 
@@ -66,7 +65,8 @@ public sealed class DeletedDataTests
         Assert.True((await nodes[1].CheckAsync(EmbeddedNodes.Group, Limit, default)).Agree);
 
         Assert.Equal("", await nodes[1].RemoveAsync(EmbeddedNodes.Group, new NodeId("n3"), Limit));
-        Assert.Contains("n3 was removed and still has its data (default)", (await nodes[1].PurgeAsync(Limit, default)).Remains);
+        failure = await Assert.ThrowsAsync<OperationFailedException>(() => nodes[1].PurgeAsync(Limit, default));
+        Assert.Contains("n3 was removed and still has its data (default)", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact, Gate]

@@ -34,6 +34,7 @@ public sealed partial class HostArchitectureTests
         ],
         ["Projections"] = ["Entities", "Entities/Store", "Journal", "Members", "Node", "PersistentActors"],
         ["Effects"] = ["Entities", "Entities/Store", "Journal"],
+        ["Erasing"] = ["CodeChecks", "Entities", "Entities/Store", "Journal", "Members", "Projections", "Topics"],
         ["Topics"] = ["Entities", "NamedTypes"],
         ["Contracts"] = ["CodeChecks", "Entities", "NamedTypes", "Topics"],
         ["Backups"] = ["Http"],

@@ -48,6 +48,29 @@ public sealed class PurgeStoryTests
     }
 
     [Fact]
+    public void In_a_paced_purge_each_member_waits_for_its_turn_also_after_a_restart()
+    {
+        using var story = Begun();
+        var reply = story.Ended(story.Operate(story.Primary, Operation.PacedPurge(default))).Reply!.Value;
+        var index = PurgeStep.Decode(reply.Payload).Point!.Value.Index;
+        var restarted = story.Backup;
+        story.Simulation.RunFor(Seconds(2));
+        story.Node(restarted).Crash();
+        story.Node(restarted).Restart();
+
+        List<NodeId> waiting = [.. story.Settings.InitialMembers];
+        foreach (var node in story.Settings.InitialMembers)
+        {
+            story.Simulation.RunFor(Seconds(5));
+            Assert.Equal(waiting, story.Settings.InitialMembers.Where(member => story.Status(member).Purge!.Index == 0));
+            story.Ended(story.Operate(story.Primary, Operation.PurgeTurn(node.Value)));
+            story.Repeatedly(() => story.Status(node).Purge!.Index == index);
+            Assert.False(HasSecret(story, node));
+            waiting.Remove(node);
+        }
+    }
+
+    [Fact]
     public void A_watch_continues_through_a_purge_and_cannot_resume_from_before_it()
     {
         using var story = Begun();

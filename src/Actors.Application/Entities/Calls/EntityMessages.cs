@@ -163,13 +163,14 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         Outcome = 4,
         HasReceipt = 5,
         Fingerprint = 6,
-        StoredBy = 7,
+        StoredBy = Receipts.StoredByField,
         IsTransient = 8,
         CanonicalFingerprint = 9,
         HasAsked = 10,
         IsErased = Receipts.ErasedField,
         Erasure = 12,
         ContextFingerprint = 13,
+        WasAskedByEntity = Receipts.AskedByEntityField,
     }
 
     public AnswerKind Kind { get; set; }
@@ -194,6 +195,9 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
 
     /// <summary>For a receipt with an alias, the id of the request that has stored it.</summary>
     public RequestId? StoredBy { get; set; }
+
+    /// <summary>True in the receipt of a handler's ask with a token of its own. Only the journal reads it.</summary>
+    public bool WasAskedByEntity { get; set; }
 
     /// <summary>True when a <see cref="AnswerKind.Broken"/> entity may start at the next request.</summary>
     public bool IsTransient { get; set; }
@@ -257,6 +261,8 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
             fields.Bytes((int)Field.StoredBy, storedBy.Encode());
         if (HasAsked)
             fields.Bool((int)Field.HasAsked, HasAsked);
+        if (WasAskedByEntity)
+            fields.Bool((int)Field.WasAskedByEntity, WasAskedByEntity);
         if (IsErased)
             fields.Bool((int)Field.IsErased, IsErased);
         if (Erasure > 0)

@@ -26,7 +26,13 @@ internal sealed record EntityDocument(string Type, string Id, string Persistence
 
     /// <summary>Says what <see cref="Waiting"/> lacks; usually null.</summary>
     public string? Remark { get; init; }
+
+    /// <summary>Null unless the entity was ever erased.</summary>
+    public EntityErasureEntry? Erasure { get; init; }
 }
+
+/// <summary>How far the last erasure of an entity has come, with one line for each place.</summary>
+internal sealed record EntityErasureEntry(List<string> Done, List<string> Waiting);
 
 /// <param name="Name">The declared name of its type.</param>
 internal sealed record EntityEventEntry(long Number, DateTime? Time, string Name, JsonElement? Payload, JsonElement? Context, bool Skipped);

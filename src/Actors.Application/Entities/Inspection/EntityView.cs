@@ -13,22 +13,26 @@ using Akka.Hosting;
 
 namespace Actors.Inspection;
 
+/// <param name="group">The index of the group of the persistence id.</param>
+internal delegate Task<EntityErasureEntry> DescribeErasure(string persistenceId, int group, CancellationToken cancellation);
+
 /// <summary>Lets the HTTP API look into the entities.</summary>
 /// <param name="host">Null on a node without an <see cref="Entity{TState}"/>.</param>
-internal sealed class EntityViews(EntityHost? host, ActorsBuilder? declared, IServiceProvider services)
+internal sealed class EntityViews(EntityHost? host, ActorsBuilder? declared, IServiceProvider services, DescribeErasure erasures)
 {
     /// <summary>How long a request waits for a group. A person waits for the answer, and an election takes less.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Null unless that journal has the entities.</summary>
     public EntityView? Find(string journal) => host?.Journal.Known is { } groups && groups.Names[0] == journal
-        ? new EntityView(host, groups.Within(Timeout), declared!, services)
+        ? new EntityView(host, groups.Within(Timeout), declared!, services, erasures)
         : null;
 }
 
 /// <summary>Reads entities from the journal. It replays a state on an object of its own, so it also shows an entity that hangs.</summary>
 /// <remarks>No call starts an entity. Each throws <see cref="OperationFailedException"/> when a group refuses it or is silent.</remarks>
-internal sealed class EntityView(EntityHost host, JournalGroups groups, ActorsBuilder declared, IServiceProvider services)
+internal sealed class EntityView(
+    EntityHost host, JournalGroups groups, ActorsBuilder declared, IServiceProvider services, DescribeErasure erasures)
 {
     private const int LastEvents = 20;
 
@@ -96,6 +100,9 @@ internal sealed class EntityView(EntityHost host, JournalGroups groups, ActorsBu
             Events = events,
             Waiting = [.. waiting.Select(item => EntityEntries.Of(item, address))],
             Remark = remark,
+            Erasure = start.Erasure > 0
+                ? await erasures(address.PersistenceId, groups.IndexOf(address.PersistenceId), cancellation).ConfigureAwait(false)
+                : null,
         };
     }
 

@@ -108,6 +108,9 @@ internal sealed class EntityHost
 
     public required ErasureRoles Erasures { get; init; }
 
+    /// <summary>Called after the commit of an erasure.</summary>
+    public required Action OnErased { get; init; }
+
     /// <summary>By the classes of all entities, ordinary actors too.</summary>
     public required IReadOnlyDictionary<Type, EntityIds> Ids { get; init; }
 

@@ -172,6 +172,7 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
             answer.Fingerprint = RequestFingerprint.OfPayload(call);
             if (call is { Id.IsToken: true, Alias: null })
                 answer.ContextFingerprint = RequestFingerprint.OfContext(call.Context);
+            answer.WasAskedByEntity = call is { Id.IsToken: true, Alias: null, Callers: not null };
             changes.Commit.Request = call.Id;
             changes.Commit.Answer = answer.Encode();
         }

@@ -177,6 +177,8 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         entity.OnCommitted();
         IsLoaded = hasState;
         Committed?.Invoke(commit);
+        if (changes.Erases)
+            host.OnErased();
         return true;
     }
 

@@ -33,7 +33,7 @@ internal sealed class EntityCommits(ApplyContext context)
         _events.End();
         _receipts.Expire(context, hasErasure: _erased.Count > 0);
         var erasures = new Erasures(context);
-        _erased.ForEach(each => erasures.Begin(each.Space, each.Mark));
+        _erased.ForEach(each => erasures.Begin(each.Space, each.Mark, context.WallTime));
     }
 
     private static CommitResult Check(EntityCommit commit, EntitySpace space, IdRecord? record)

@@ -33,6 +33,9 @@ internal enum EntityRow : byte
     /// <summary>The number of the last <see cref="ErasureMark"/>.</summary>
     Erasure = 42,
 
+    /// <summary>When the last erasure began, and when it was complete: see <see cref="ErasureLedger"/>.</summary>
+    ErasureTimes = 45,
+
     /// <summary>This and the next kinds are in the space of the empty id, which all entities share.</summary>
     Expiry = 48,
     Receipt = 49,
@@ -44,6 +47,15 @@ internal enum EntityRow : byte
 
     /// <summary>By the key of a token's receipt: the erasure that its request has made. A purge erases that reply too.</summary>
     ErasingReply = 53,
+
+    /// <summary>By its time and its persistence id: an erasure whose data may still be in a file.</summary>
+    OpenErasure = 64,
+
+    /// <summary>By a persistence id: an erasure that the target of the backups does not list yet.</summary>
+    UnlistedErasure = 65,
+
+    /// <summary>How far the search for the erasures of earlier levels has come.</summary>
+    ErasureSearch = 66,
 }
 
 /// <summary>The part of the journal's state with the rows of one entity.</summary>

@@ -1,6 +1,9 @@
+using System.Text;
 using Actors.Replication;
+using Actors.Replication.Operations;
 using Actors.Typed;
 using Actors.Typed.Messaging;
+using Actors.Wire;
 
 namespace Actors.Persistence.EntityStore;
 
@@ -22,14 +25,40 @@ internal sealed class Erasures(ApplyContext context)
     public static bool AnyUnfinished(IStateReader state) => state.Scan(Unfinished, UnfinishedEnd).Any();
 
     /// <summary>Call it when the mark is in its lists. From then on, no recovery gets an earlier event.</summary>
-    public void Begin(EntitySpace space, long mark)
+    /// <param name="time">In milliseconds since 1970.</param>
+    public void Begin(EntitySpace space, long mark, long time)
     {
         if (IdRecord.Of(context.State, space.Id) is not { } record || mark > record.Highest)
             throw new CommandRejectedException($"the mark of an erasure must be an event of its commit, and event {mark} is none");
         (record with { Deleted = Math.Max(record.Deleted, mark - 1) }).Save(context.State, space.Id);
         space.Put(LastKey, Cells.BytesOf(mark));
+        if (space.Level >= JournalMachine.TenthLevel)
+            ErasureLedger.Add(space, mark, time);
         EntitySnapshot.Remove(space);
         Advance(space, cursor: []);
+    }
+
+    /// <summary>Erases a restored entity again, unless it has that mark already or has stored nothing.</summary>
+    public void Repeat(ListedErasure erasure, long time)
+    {
+        var space = EntitySpace.Of(context, Encoding.UTF8.GetBytes(erasure.Id));
+        var record = IdRecord.Of(context.State, space.Id);
+        var hasNothing = record is null && EntityHead.In(space).Version == 0;
+        if (hasNothing || LastIn(space) >= erasure.Mark)
+            return;
+
+        var row = new ByteWriter();
+        var content = ErasureMark.Create(DateTimeOffset.FromUnixTimeMilliseconds(time).UtcTicks);
+        new EventRecord(new Content(Upload: 0, Parts: 0, content), Tags: []).Write(row);
+        var events = new ByteWriter();
+        events.Int32(1);
+        events.Block(row.Written);
+        var reader = new ByteReader(events.Memory);
+        var writes = new EventWrites(context);
+        var mark = writes.Append(space.Id, record, (record?.Highest ?? 0) + 1, ref reader);
+        writes.End();
+        new Receipts(context.State).NoteErasure(context.State);
+        Begin(space, mark, time);
     }
 
     /// <summary>False when no erasure was unfinished.</summary>

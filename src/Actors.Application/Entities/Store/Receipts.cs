@@ -34,6 +34,9 @@ internal sealed class Receipts
     /// <summary>The only field of an erased answer. It tells that the request has run, and nothing else.</summary>
     public const int ErasedField = 11;
 
+    /// <summary>An answer with one of these fields was given to the handler of another entity.</summary>
+    public const int StoredByField = 7, AskedByEntityField = 14;
+
     /// <summary>A call is repeated for one minute. The rest is for a caller with a late clock.</summary>
     private const long CallRetentionMs = 120_000;
 
@@ -109,6 +112,62 @@ internal sealed class Receipts
         return receipts.EraseEarlyCalls(state) || EraseRepliesOfErasures(state);
     }
 
+    /// <summary>True when the group has ever had an erasure.</summary>
+    public bool HasSeenErasure => _erasedUpTo > 0;
+
+    /// <summary>True when the answer to another entity from before that time may be left.</summary>
+    public bool HasAnswersToEntities(IStateReader state, long before)
+    {
+        var tokens = TokensBefore(state, before, after: []);
+        return tokens.Count == JournalMachine.MaxSteps || tokens.Select(age => age[AgeKey(0).Length..])
+            .Any(key => !key.AsSpan().StartsWith(ErasingKey(receipt: [])) && IsAnswerToEntity(state.Get(key)));
+    }
+
+    /// <summary>Removes the receipts whose time is up, which otherwise only commits do. It also erases those that may quote erased data.</summary>
+    /// <param name="callsBefore">The receipts of all earlier calls go.</param>
+    /// <param name="asksBefore">Earlier answers to other entities, and those of erasing requests, are erased.</param>
+    /// <param name="after">What the step before has returned; empty at first.</param>
+    /// <returns>Empty at the end.</returns>
+    public byte[] Release(ApplyContext context, long now, long callsBefore, long asksBefore, byte[] after)
+    {
+        var state = context.State;
+        var floor = Math.Max(callsBefore, now - Math.Min(CallRetentionMs, context.TokenRetentionMs));
+        if (floor > _floor)
+            RaiseFloor(state, floor);
+        SaveTo(state);
+        if (_erasedUpTo <= callsBefore && EraseEarlyCalls(state))
+            return after.Length > 0 ? after : AgeKey(0);
+
+        var expiredEnd = AgeKey(now - context.TokenRetentionMs);
+        var tokens = TokensBefore(state, Math.Max(asksBefore, now - context.TokenRetentionMs), after);
+        foreach (var age in tokens)
+        {
+            var key = age[expiredEnd.Length..];
+            if (age.AsSpan().SequenceCompareTo(expiredEnd) < 0)
+            {
+                state.Delete(age);
+                state.Delete(key);
+            }
+            else if (key.AsSpan().StartsWith(ErasingKey(receipt: [])))
+            {
+                EraseReplyOfErasure(state, key);
+            }
+            else if (IsAnswerToEntity(state.Get(key)))
+            {
+                state.Put(key, Erased);
+            }
+        }
+
+        return tokens.Count == JournalMachine.MaxSteps ? tokens[^1] : [];
+    }
+
+    /// <summary>For an erasure without a commit. The next purge removes the receipts of all calls so far.</summary>
+    public void NoteErasure(IStateSpace state)
+    {
+        MarkErasure();
+        SaveTo(state);
+    }
+
     public bool MayHaveForgotten(RequestId id) => !id.IsToken && id.Time < _floor;
 
     /// <param name="erasure">See <see cref="EntityCommit.Erasure"/>.</param>
@@ -132,11 +191,7 @@ internal sealed class Receipts
     {
         _lastCommit = context.WallTime;
         if (hasErasure)
-        {
-            _erasedUpTo = _lastCommit + 1;
-            _earlyFrom = 0;
-            _earlyTo = _latestCall + 1;
-        }
+            MarkErasure();
 
         var retention = Math.Min(CallRetentionMs, context.TokenRetentionMs);
         var step = retention / Steps;
@@ -157,14 +212,42 @@ internal sealed class Receipts
     {
         var first = ErasingKey(receipt: []);
         var rows = state.Scan(first, EntitySpace.SharedKey(EntityRow.ErasingReply + 1)).Take(JournalMachine.MaxSteps).ToList();
-        foreach (var (key, _) in rows)
+        rows.ForEach(row => EraseReplyOfErasure(state, row.Key));
+        return rows.Count == JournalMachine.MaxSteps;
+    }
+
+    private static void EraseReplyOfErasure(IStateSpace state, byte[] erasingKey)
+    {
+        var receipt = erasingKey[ErasingKey(receipt: []).Length..];
+        state.Delete(erasingKey);
+        if (state.Get(receipt) is not null)
+            state.Put(receipt, Erased);
+    }
+
+    private static bool IsAnswerToEntity(byte[]? receipt)
+    {
+        for (var field = new FieldReader(receipt); field.Next();)
         {
-            state.Delete(key);
-            if (state.Get(key.AsSpan(first.Length)) is not null)
-                state.Put(key[first.Length..], Erased);
+            if (field.Number is StoredByField or AskedByEntityField)
+                return true;
         }
 
-        return rows.Count == JournalMachine.MaxSteps;
+        return false;
+    }
+
+    private List<byte[]> TokensBefore(IStateReader state, long time, byte[] after)
+    {
+        if (time <= _oldestToken)
+            return [];
+        byte[] from = after.Length > 0 ? [.. after, 0] : AgeKey(_oldestToken);
+        return [.. state.Scan(from, AgeKey(time)).Select(row => row.Key).Take(JournalMachine.MaxSteps)];
+    }
+
+    private void MarkErasure()
+    {
+        _erasedUpTo = _lastCommit + 1;
+        _earlyFrom = 0;
+        _earlyTo = _latestCall + 1;
     }
 
     private bool EraseEarlyCalls(IStateSpace state)

@@ -87,14 +87,15 @@ internal sealed class OperationEndpoints(IClusterAdmin admin, NodeInfo self)
     {
         var context = request.Context;
         _ = new Query(context);
-
-        // Before the purge, because what a read model forgets during it may stay in the files.
-        var behind = from projection in await ProjectionEndpoints.TryListAsync(request) ?? []
-                     where projection.Slices.Any(slice => slice.IsLagUnknown || slice.LagSeconds >= 1 || slice.State is not "running")
-                     select $"the read model of {projection.Line()}: let it catch up, and purge again";
         var (groups, nodes, remains) = await admin.PurgeAsync(context.RequestAborted).OrConflict("not-purged");
-        await context.AnswerAsync(
-            new PurgeDocument([.. groups.Select(group => group.Value)], [.. nodes.Select(node => node.Value)], [.. remains, .. behind]));
+        await context.AnswerAsync(new PurgeDocument([.. groups.Select(group => group.Value)], [.. nodes.Select(node => node.Value)], remains));
+    }
+
+    public async Task EmptyTopicAsync(HttpContext context, GroupId topic)
+    {
+        _ = new Query(context);
+        await admin.EmptyTopicAsync(topic.Value, context.RequestAborted).OrConflict("not-changed");
+        await context.AnswerAsync(new { Group = topic.Value });
     }
 
     private static CheckEntry Describe(ReplicaStatus r) => r.Check is { } check

@@ -206,6 +206,9 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             + "A reader that resumes with a run gets missed for what is not kept. One with a plain position gets the error compacted.",
             r => r.Get<BroadcastEndpoint>().GetAsync(r.Context, r.BroadcastGroup))
         { Parameters = ["after", Header("Last-Event-ID")], Answer = Events },
+        new("DELETE", Broadcast + "/messages", Right.Operate, "emptyTopic",
+            "Deletes the messages that a topic keeps, or another broadcast group that a log orders.",
+            r => r.Get<OperationEndpoints>().EmptyTopicAsync(r.Context, r.BroadcastGroup.Settings.Id)) { Answer = AnyJson },
         new("GET", Broadcast + "/members", Right.Read, "getBroadcastMembers",
             "Lists the members of a broadcast group. With ordered-by = log, the other members have the incarnation 0.",
             r => MembersEndpoint.GetAsync(r.Context, r.BroadcastGroup)) { Answer = Json<BroadcastMembers>() },

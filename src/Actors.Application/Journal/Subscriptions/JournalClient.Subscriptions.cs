@@ -59,15 +59,21 @@ internal sealed partial class JournalClient
     }
 
     /// <summary>Removes the kept events whose time is up. Returns the time until the next one is due, but at most the limit.</summary>
-    public async Task<TimeSpan> ExpireKeptEventsAsync(TimeSpan limit)
+    /// <param name="onErasures">Gets <see cref="JournalUpkeep.OldestErasure"/>.</param>
+    public async Task<TimeSpan> ExpireKeptEventsAsync(TimeSpan limit, Action<long?>? onErasures = null)
     {
         UntracedWork.Begin();
-        var hasAny = await QueryAsync(Begin(JournalRequest.HasKeptEvents)).ConfigureAwait(false) is { Span: [1] };
-        var milliseconds = hasAny ? 0 : long.MaxValue;
+        var upkeep = await ReadUpkeepAsync().ConfigureAwait(false);
+        onErasures?.Invoke(upkeep.OldestErasure);
+        var milliseconds = upkeep.HasKeptEvents ? 0 : long.MaxValue;
         while (milliseconds == 0)
             milliseconds = new ByteReader(await SubmitAsync(Begin(JournalRequest.ExpireKeptEvents)).ConfigureAwait(false)).Int64();
         return TimeSpan.FromMilliseconds(Math.Min(milliseconds, limit.TotalMilliseconds));
     }
+
+    public async Task<JournalUpkeep> ReadUpkeepAsync() => JournalUpkeep.Decode(
+        await TryQueryAsync(Begin(JournalRequest.ReadUpkeep)).ConfigureAwait(false)
+        ?? await QueryAsync(Begin(JournalRequest.HasKeptEvents)).ConfigureAwait(false));
 
     private static SlicePage ReadSlicePage(ReadOnlyMemory<byte> answer)
     {

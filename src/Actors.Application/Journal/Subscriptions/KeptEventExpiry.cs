@@ -8,7 +8,8 @@ internal static class KeptEventExpiry
     private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
-    public static void Start(JournalClient journal, TimeSpan keepsFor, Jobs jobs, TimeProvider time)
+    /// <param name="onErasures">Gets <see cref="JournalUpkeep.OldestErasure"/> in each round.</param>
+    public static void Start(JournalClient journal, TimeSpan keepsFor, Jobs jobs, TimeProvider time, Action<long?>? onErasures = null)
     {
         // An event that is kept during a pause is not due before that pause ends.
         var longest = keepsFor > TimeSpan.Zero && keepsFor < LongestPause ? keepsFor : LongestPause;
@@ -17,7 +18,7 @@ internal static class KeptEventExpiry
         {
             if (pause > ShortestPause)
                 await Task.Delay(pause - ShortestPause, time, stop).ConfigureAwait(false);
-            pause = await journal.ExpireKeptEventsAsync(longest).ConfigureAwait(false);
+            pause = await journal.ExpireKeptEventsAsync(longest, onErasures).ConfigureAwait(false);
         });
     }
 }

@@ -17,6 +17,8 @@ internal sealed record KeptRange(ReadOnlyMemory<byte> Id, long First, long Last,
     public static KeptRange? FirstHeldBy(IStateReader state, ReadOnlyMemory<byte> id, long holder) =>
         From(state, id, number: 0).FirstOrDefault(range => range.Holders.Contains(holder));
 
+    public static bool HasAny(IStateReader state, ReadOnlyMemory<byte> id) => From(state, id, number: 0).Any();
+
     public void Add(IStateSpace state) => state.Add(Key, Encode());
 
     /// <summary>Takes one holder away. The events go with the last one.</summary>

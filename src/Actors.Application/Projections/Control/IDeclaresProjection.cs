@@ -1,3 +1,5 @@
+using Actors.Persistence.Projections;
+
 namespace Actors.Hosting.Projections;
 
 /// <summary>A feature that adds a projection to this node's program.</summary>
@@ -7,4 +9,13 @@ internal interface IDeclaresProjection
 
     /// <summary>True when its class can send messages, emit effects or call services outside its read model.</summary>
     bool CanSend { get; }
+
+    Type Class { get; }
+
+    Source Source { get; }
+
+    /// <summary>The class whose events it gets; null for a projection of all events or of a tag.</summary>
+    Type? Entity { get; }
+
+    bool ReadsErasures { get; }
 }

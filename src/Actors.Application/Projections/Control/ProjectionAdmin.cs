@@ -150,6 +150,19 @@ public sealed class ProjectionAdmin
         await _control.SubmitAsync(new ControlRequest.Delete(name), cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>What the group has of each projection. Reading it changes nothing.</summary>
+    internal async Task<List<(string Name, ProjectionRecord Record)>> RecordsAsync(CancellationToken cancellation)
+    {
+        List<(string, ProjectionRecord)> records = [];
+        foreach (var name in await NamesAsync(cancellation).ConfigureAwait(false))
+        {
+            if ((await _control.QueryAsync(new ControlRequest.Look(name), cancellation).ConfigureAwait(false)).Record is { } record)
+                records.Add((name, record));
+        }
+
+        return records;
+    }
+
     internal Task<ProjectionStatus> OrderAsync(string name, ProjectionOrder order, CancellationToken cancellation = default) =>
         OrderAsync(new ControlRequest.Order(name, order), cancellation);
 

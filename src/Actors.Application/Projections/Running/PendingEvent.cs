@@ -47,6 +47,11 @@ internal sealed class PendingEvent(StoredEvent stored, ReadOnlyMemory<byte> cont
     public ActivityContext? Trace =>
         ActivityContext.TryParse(ReadHeader().Writer, traceState: null, isRemote: true, out var span) ? span : null;
 
+    public bool IsErasure => ErasureMark.Is(content);
+
+    /// <summary>The context of its request as JSON; empty for none.</summary>
+    public string Context => field ??= ReadHeader().Context ?? "";
+
     /// <summary>Decodes the event while earlier ones are being committed.</summary>
     public void Prepare()
     {
@@ -69,14 +74,14 @@ internal sealed class PendingEvent(StoredEvent stored, ReadOnlyMemory<byte> cont
 
     public override string ToString() => $"event {stored.Number} of '{stored.Id}'";
 
-    private (string? Writer, string? TypeName) ReadHeader()
+    private (string? Writer, string? Context, string? TypeName) ReadHeader()
     {
         try
         {
             var reader = new ByteReader(content);
-            var writer = PayloadCodec.SplitWriter(PayloadCodec.ReadEventHeader(ref reader).Writer).Writer;
+            var (writer, context) = PayloadCodec.SplitWriter(PayloadCodec.ReadEventHeader(ref reader).Writer);
             var (serializer, manifest) = PayloadCodec.ReadPayloadHeader(ref reader);
-            return (writer, serializer == NamedTypeSerializer.Id ? manifest : null);
+            return (writer, context, serializer == NamedTypeSerializer.Id ? manifest : null);
         }
         catch (MalformedException)
         {

@@ -245,7 +245,8 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
             return true;
         }
 
-        if (settings.OnFailure is not OnFailure.Skip || retries > settings.Retries)     // then even the offset alone has failed
+        var maySkip = settings.OnFailure is OnFailure.Skip && !failed.IsErasure;        // its read model would keep the data
+        if (!maySkip || retries > settings.Retries)     // then even the offset alone has failed
         {
             var mayRetry = settings.OnFailure is OnFailure.Retry || parts.Target is not HandlerTarget;
             var pause = settings.Backoff.PauseAfter(settings.Retries);

@@ -22,6 +22,7 @@ internal sealed class HandlerTarget(
             for (; count < events.Count; count++)
             {
                 stop.ThrowIfCancellationRequested();
+                CallerContext.Parse(events[count].Context).MakeCurrent();
                 foreach (var envelope in events[count].Envelopes)
                     await handle(envelope, stop).ConfigureAwait(false);
             }

@@ -1,6 +1,7 @@
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Typed;
+using Actors.Typed.RoundTrips;
 using Actors.Wire;
 using Akka.Configuration;
 using Akka.Persistence.Query;
@@ -9,12 +10,15 @@ namespace Actors.Persistence.Projections;
 
 /// <summary>A typed state machine. One entry of its log has the commands of a batch and their offset.</summary>
 /// <remarks>A batch has parts, each with its own offset. So the leader can end it where its work would keep the group too long.</remarks>
-internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, byte[]?> commandOf) : IProjectionTarget
+/// <param name="emits">True when the machine has effects. These get the contexts of their events.</param>
+internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, byte[]?> commandOf, bool emits) : IProjectionTarget
 {
     private const int MaxBatchBytes = 64 << 10;
 
     /// <summary>The parts grow from one event to so many, because an offset may be longer than a command.</summary>
     private const int MaxPartEvents = 8;
+
+    private static readonly Type[] Emitters = [typeof(StateMachine<,,>), typeof(MessagingStateMachine<,,>)];
 
     /// <exception cref="ConfigurationException">The projection is no state machine for such commands.</exception>
     public static MachineTarget Of<TCommand>(IProjection projection, IReplicatedGroup group, Func<EventEnvelope, TCommand?> commandOf)
@@ -22,7 +26,9 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
     {
         var machine = projection as ITakesCommands<TCommand> ?? throw new ConfigurationException(
             $"the projection {projection.GetType().Name} must be a StateMachine<{typeof(TCommand).Name}, TReply>");
-        return new(new OffsetsInGroup(group), envelope => commandOf(envelope) is { } command ? machine.Encode(command) : null);
+        var emits = StateFields.WithBases(projection.GetType())
+            .Any(type => type.IsGenericType && Emitters.Contains(type.GetGenericTypeDefinition()));
+        return new(new OffsetsInGroup(group), envelope => commandOf(envelope) is { } command ? machine.Encode(command) : null, emits);
     }
 
     public Task<string> OpenAsync(SliceFence fence, CancellationToken stop) => offsets.OpenAsync(fence);
@@ -34,15 +40,15 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
 
     public async Task<int> CommitAsync(SliceFence fence, IReadOnlyList<PendingEvent> events, CancellationToken stop)
     {
-        var parts = Encode(events);
+        var withContexts = emits && events.Any(each => each.Context.Length > 0);
         try
         {
-            var committed = await offsets.CommitAsync(fence, parts, events[0].IsReplay).ConfigureAwait(false);
-            return parts.Take(committed).Sum(part => part.Events);
+            return await CommitAsync(fence, events, withContexts).ConfigureAwait(false);
         }
-        catch (OperationFailedException e) when (e.Outcome.IsPermanentFailure())
+        catch (OperationFailedException e) when (withContexts && ProjectedState.UnknownStep.Matches(e.Message))
         {
-            throw new EventFailedException(e);
+            // The group is below the level, and a roll-out must not stop the projection.
+            return await CommitAsync(fence, events, withContexts: false).ConfigureAwait(false);
         }
     }
 
@@ -52,15 +58,30 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
         await offsets.ClearCollectionsAsync(fence, stop).ConfigureAwait(false);
     }
 
+    private async Task<int> CommitAsync(SliceFence fence, IReadOnlyList<PendingEvent> events, bool withContexts)
+    {
+        var parts = Encode(events, withContexts);
+        try
+        {
+            var step = withContexts ? ProjectStep.CommitPartsWithContexts : ProjectStep.CommitParts;
+            var committed = await offsets.CommitAsync(fence, parts, events[0].IsReplay, step).ConfigureAwait(false);
+            return parts.Take(committed).Sum(part => part.Events);
+        }
+        catch (OperationFailedException e) when (e.Outcome.IsPermanentFailure())
+        {
+            throw new EventFailedException(e);
+        }
+    }
+
     /// <summary>The commands of as many events as fit into an entry. Either all of them are replayed, or none is.</summary>
-    private List<CommandPart> Encode(IReadOnlyList<PendingEvent> events)
+    private List<CommandPart> Encode(IReadOnlyList<PendingEvent> events, bool withContexts)
     {
         var parts = new List<CommandPart>();
         var taken = 0;
         var bytes = 0;
         while (taken < events.Count && events[taken].IsReplay == events[0].IsReplay)
         {
-            var part = EncodePart(events, taken, Math.Clamp(taken, 1, MaxPartEvents));
+            var part = EncodePart(events, taken, Math.Clamp(taken, 1, MaxPartEvents), withContexts);
             bytes += part.Bytes;
             if (taken > 0 && bytes > MaxBatchBytes)
                 break;
@@ -71,7 +92,7 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
         return parts;
     }
 
-    private CommandPart EncodePart(IReadOnlyList<PendingEvent> events, int first, int maxEvents)
+    private CommandPart EncodePart(IReadOnlyList<PendingEvent> events, int first, int maxEvents, bool withContexts)
     {
         var commands = new ByteWriter();
         var end = Math.Min(events.Count, first + maxEvents);
@@ -82,8 +103,11 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
             {
                 foreach (var envelope in events[next].Envelopes)
                 {
-                    if (commandOf(envelope) is { } command)
-                        commands.Block(command);
+                    if (commandOf(envelope) is not { } command)
+                        continue;
+                    if (withContexts)
+                        commands.Text(events[next].Context);
+                    commands.Block(command);
                 }
             }
         }

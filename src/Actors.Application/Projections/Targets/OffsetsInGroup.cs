@@ -44,9 +44,9 @@ internal sealed class OffsetsInGroup(IReplicatedGroup group)
     }
 
     /// <summary>Returns how many parts the group has taken.</summary>
-    public async Task<int> CommitAsync(SliceFence fence, List<CommandPart> parts, bool isReplay)
+    public async Task<int> CommitAsync(SliceFence fence, List<CommandPart> parts, bool isReplay, ProjectStep step = ProjectStep.CommitParts)
     {
-        var request = ProjectedState.Begin(ProjectStep.CommitParts, fence);
+        var request = ProjectedState.Begin(step, fence);
         request.Bool(isReplay);
         foreach (var part in parts)
         {

@@ -117,7 +117,12 @@ public interface IClusterAdmin
         throw new NotSupportedException($"{GetType().Name} cannot replace a state");
 
     /// <summary>Removes all deleted and overwritten data from the files of all members. Waits at most an hour.</summary>
+    /// <exception cref="OperationFailedException">A node or a projection has not confirmed. The message names each one.</exception>
     Task<PurgeResult> PurgeAsync(CancellationToken cancellation = default);
+
+    /// <summary>Deletes all messages that a topic keeps, or another broadcast group that a log orders. A late listener gets a gap.</summary>
+    Task EmptyTopicAsync(string name, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot empty a topic");
 
     /// <summary>Deletes a group or keyspace of <see cref="ClusterReport.Retired"/> with all its data. It takes no other.</summary>
     Task DeleteRetiredAsync(string name, bool isKeyspace = false, CancellationToken cancellation = default) =>

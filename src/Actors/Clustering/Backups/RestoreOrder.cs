@@ -56,6 +56,8 @@ internal static class RestoreOrder
             yield return Setting("backup", backup);
         if (options.Cluster is { } cluster)
             yield return Setting("cluster", cluster);
+        foreach (var id in options.UndoErasures)
+            yield return Setting("undo-erasures", id);
         yield return Setting("from", plan.RestoreFrom.Name);
     }
 

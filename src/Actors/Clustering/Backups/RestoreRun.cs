@@ -26,6 +26,7 @@ internal sealed class RestoreRun(
     private Chain _chain = null!;
     private Manifest _manifest = null!;
     private List<RestoreTarget> _targets = [];
+    private Dictionary<RestoreTarget, List<ListedErasure>> _erasures = [];
 
     private RootCopy Root => metadata.Local.Copy;
 
@@ -57,6 +58,7 @@ internal sealed class RestoreRun(
             record = new(key, Backup: _manifest.Id, Id: Incarnation.Draw(parts.Random).Value) { Fingerprint = options.Fingerprint };
         if (record.Phase is RestorePhase.Filling)
         {
+            _erasures = await new LaterErasures(repository, options, stop).FindAsync(_manifest, _targets).ConfigureAwait(false);
             await PrepareAsync(options, earlier).ConfigureAwait(false);
             await contracts.RecordAsync(saved).WaitAsync(stop).ConfigureAwait(false);
             record = record with { IsIrreversible = options.Replace || earlier is { Phase: RestorePhase.Filling, IsIrreversible: true } };
@@ -313,6 +315,9 @@ internal sealed class RestoreRun(
             await ReviewTokensAsync(record).ConfigureAwait(false);
             record = await RestoreBoundariesAsync(record).ConfigureAwait(false);
             await FillAsync(record.Id).ConfigureAwait(false);
+            await Task.WhenAll(_erasures.Select(each => each.Key.RepeatErasuresAsync(record.Id, each.Value))).ConfigureAwait(false);
+            if (_erasures.Values.Sum(each => each.Count) is > 0 and var erased)
+                _warnings.Add($"the restore has repeated later erasures, of {erased} entities");
         }
 
         await RecordAsync(record with { Phase = RestorePhase.Ending }).ConfigureAwait(false);

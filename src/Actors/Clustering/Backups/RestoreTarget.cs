@@ -202,6 +202,16 @@ internal sealed class RestoreTarget(
         RestoreFeed FeedOf(int number) => new(OperationsOf(_set.Owners[number]), id, _next[number], stop);
     }
 
+    /// <summary>Erases entities in the filled group of a journal. A new group reaches the level for that within moments.</summary>
+    public async Task RepeatErasuresAsync(UInt128 id, List<ListedErasure> erasures)
+    {
+        foreach (var some in erasures.Chunk(ListedErasure.PerCommand))
+        {
+            var step = Operation.RepeatErasures(id, Revision, ListedErasure.EncodeStep(self.Time.GetUtcNow(), some));
+            await RepeatAsync(() => OperateAsync(_set.Owners[0], step)).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Lets the groups serve again.</summary>
     /// <param name="isFilled">False opens only the groups that have got no data.</param>
     public async Task EndAsync(UInt128 id, bool isFilled)

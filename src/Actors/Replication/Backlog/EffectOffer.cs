@@ -17,6 +17,9 @@ internal sealed record EffectOffer(long Version, UInt128 Id, int Attempts, byte[
     public bool IsLegacy { get; init; }
 
     public StoredTrace Trace { get; init; }
+
+    /// <summary>For the effect of a projection, the context of its event's request as JSON. Otherwise empty.</summary>
+    public string CallerContext { get; init; } = "";
 }
 
 /// <summary>The content of a handler's step.</summary>

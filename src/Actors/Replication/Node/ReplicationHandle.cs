@@ -29,6 +29,8 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
     /// <summary>Adds the groups to a purge that this node does not know.</summary>
     public Func<PurgeScope, Task<PurgeScope>> CompletePurge { get; set; } = Task.FromResult;
 
+    public PurgeWrapper WrapPurge { get; set; } = (purge, _) => purge([]);
+
     public IReadOnlyCollection<GroupId> Groups => [.. _groups.Keys.Where(id => !ReservedGroups.Contains(id)).Order()];
 
     /// <summary>The groups with the shards and the reserved ones.</summary>
@@ -104,10 +106,20 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
     {
         if (OpenGroup is not null)
             throw GroupOperator.Refused("a client node does not know all groups: purge on a node with a disk");
-        var known = new PurgeScope([.. All.Where(group => ReservedGroups.HasUserData(group.Id))], []);
-        var scope = await CompletePurge(known).WaitAsync(cancellation).ConfigureAwait(false);
-        return await new Purge(nodes(), timeout, cancellation).RunAsync(scope).ConfigureAwait(false);
+        return await WrapPurge(CleanAsync, cancellation).ConfigureAwait(false);
+
+        async Task<PurgeResult> CleanAsync(IReadOnlyList<string> unconfirmed)
+        {
+            var scope = await PurgeScopeAsync(cancellation).ConfigureAwait(false);
+            scope = scope with { Obstacles = [.. scope.Obstacles, .. unconfirmed] };
+            return await NewPurge(timeout, cancellation).RunAsync(scope).ConfigureAwait(false);
+        }
     }
+
+    public Purge NewPurge(TimeSpan timeout, CancellationToken cancellation) => new(nodes(), timeout, cancellation);
+
+    public Task<PurgeScope> PurgeScopeAsync(CancellationToken cancellation) =>
+        CompletePurge(new PurgeScope([.. All.Where(group => ReservedGroups.HasUserData(group.Id))], [])).WaitAsync(cancellation);
 
     public Task<string> AcceptLossAsync(GroupId id, LogPosition last) =>
         ReasonAsync(Find(id).Operator.AcceptLossAsync(Node, last, default));

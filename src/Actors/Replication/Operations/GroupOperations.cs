@@ -145,14 +145,17 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     }
 
     /// <summary>Appends the steps of a purge, and returns the index of the last one. Each replica then erases its own files.</summary>
-    public async Task<long> BeginPurgeAsync(CancellationToken cancellation)
+    public Task<long> BeginPurgeAsync(CancellationToken cancellation) => BeginPurgeAsync(Operation.Purge, cancellation);
+
+    /// <param name="stepAt">Makes the step for a cursor.</param>
+    public async Task<long> BeginPurgeAsync(Func<ReadOnlyMemory<byte>, Operation> stepAt, CancellationToken cancellation)
     {
         var step = default(PurgeStep);
         while (step.Point is null)
         {
             if (step.Waits)
                 await Time.PauseAsync(PurgeStep.Pause, cancellation).ConfigureAwait(false);
-            var operation = Operation.Purge(step.Next);
+            var operation = stepAt(step.Next);
             step = PurgeStep.Decode((await OperateAsync(operation, cancellation, AbsenceLimit).ConfigureAwait(false)).Payload);
         }
 

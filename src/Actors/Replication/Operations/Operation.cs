@@ -78,6 +78,16 @@ internal enum OperationKind : byte
 
     /// <summary>See <see cref="TokenReview"/>. From <see cref="GroupLevel.TokenReviews"/> on.</summary>
     ReviewTokens = 23,
+
+    /// <summary>As <see cref="Purge"/>, but the state machine keeps its deleted data, and each replica waits for its turn.</summary>
+    /// <remarks>This and the next two kinds need <see cref="GroupLevel.ErasureBounds"/>.</remarks>
+    PacedPurge = 24,
+
+    /// <summary>See <see cref="Operations.PurgeTurn"/>. The content names the node.</summary>
+    PurgeTurn = 25,
+
+    /// <summary>During a restore: see <see cref="IRepeatsErasures"/>. All later revisions are above the number.</summary>
+    RepeatErasures = 26,
 }
 
 /// <summary>The payload of an operation entry: an operator's request to the whole group. It is an entry in the log, like a command.</summary>
@@ -153,6 +163,7 @@ internal readonly record struct Operation
         OperationKind.Strike => GroupLevel.RunOnce,
         OperationKind.ReplaceState or OperationKind.TrimLog => GroupLevel.RunningHashes,
         OperationKind.ReviewTokens => GroupLevel.TokenReviews,
+        OperationKind.PacedPurge or OperationKind.PurgeTurn or OperationKind.RepeatErasures => GroupLevel.ErasureBounds,
         _ => throw new InvariantViolation($"the operation {Kind} has no level"),
     };
 
@@ -178,6 +189,13 @@ internal readonly record struct Operation
         new(OperationKind.ReviewTokens, backup, revision, range);
 
     public static Operation Purge(ReadOnlyMemory<byte> cursor) => new(OperationKind.Purge, content: cursor);
+
+    public static Operation PacedPurge(ReadOnlyMemory<byte> cursor) => new(OperationKind.PacedPurge, content: cursor);
+
+    public static Operation PurgeTurn(string node) => new(OperationKind.PurgeTurn, content: Encoding.UTF8.GetBytes(node));
+
+    public static Operation RepeatErasures(UInt128 backup, long revision, ReadOnlyMemory<byte> erasures) =>
+        new(OperationKind.RepeatErasures, backup, revision, erasures);
 
     public static Operation MayDelete(int generation) => new(OperationKind.MayDelete, number: generation);
 

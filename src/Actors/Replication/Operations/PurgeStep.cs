@@ -55,3 +55,8 @@ internal readonly record struct PurgePoint(long Index, long Revision)
 
     public static PurgePoint Read(ref ByteReader reader) => new(reader.Int64(), reader.Int64());
 }
+
+/// <summary>The one node that may write its files again for a paced purge. It is part of the state.</summary>
+/// <param name="Node">Empty for none.</param>
+/// <param name="Index">The entry that has given the turn. A node that has failed tries again in its next turn.</param>
+internal sealed record PurgeTurn(string Node, long Index);

@@ -122,6 +122,17 @@ internal sealed class RestoreOperations(
     /// <summary>A late step does nothing, because it would put the writes after the restore in doubt.</summary>
     public byte[] Review(in Operation review, Tokens tokens) => RestoreOf(review).IsUnderWay ? TokenReview.Of(review).ApplyTo(tokens) : [];
 
+    /// <summary>A late step does nothing, because it would erase what was written after the restore.</summary>
+    public void RepeatErasures(in Operation step)
+    {
+        if (!RestoreOf(step).IsUnderWay)
+            return;
+        var erasing = machine as IRepeatsErasures ?? throw new CommandRejectedException("its state machine has no entities to erase");
+        context.ContinueFrom(step.Revision);
+        var (time, erasures) = ListedErasure.DecodeStep(step.Content);
+        erasing.Repeat(erasures, time, context);
+    }
+
     public long End(in Operation end)
     {
         var restore = RestoreOf(end);

@@ -3,6 +3,15 @@ using Actors.Wire;
 
 namespace Actors.Replication.Order;
 
+/// <summary>Orders entries. Without any, it deletes those from before <see cref="ExpiresBefore"/>.</summary>
+internal sealed record OrderCommand(OrderedEntries Entries, long Kept, long KeptBytes)
+{
+    /// <summary>The sender's clock, in milliseconds since 1970. It is 0 in a group without a retention.</summary>
+    public long Time { get; init; }
+
+    public long ExpiresBefore { get; init; }
+}
+
 /// <summary>The layout of commands, state and replies of an <see cref="OrderMachine"/>.</summary>
 internal static class OrderCodec
 {
@@ -15,21 +24,24 @@ internal static class OrderCodec
     /// <summary>Encodes a command. The place of its first entry is 0, because the entries have no places yet.</summary>
     /// <param name="kept">The number of places that the group keeps.</param>
     /// <param name="keptBytes">The bytes of entries that the group keeps.</param>
-    public static byte[] WriteCommand(OrderedEntries entries, long kept, long keptBytes)
+    /// <param name="times">Those of <see cref="OrderCommand"/>, in their order. Earlier versions ignore them.</param>
+    public static byte[] WriteCommand(OrderedEntries entries, long kept, long keptBytes, params ReadOnlySpan<long> times)
     {
         var w = new ByteWriter();
         w.Int64(kept);
         w.Int64(keptBytes);
         Write(w, entries);
+        foreach (var time in times)
+            w.Int64(time);
         return w.ToArray();
     }
 
     /// <exception cref="MalformedException">The bytes are not a command.</exception>
-    public static (OrderedEntries Entries, long Kept, long KeptBytes) ReadCommand(ReadOnlyMemory<byte> bytes)
+    public static OrderCommand ReadCommand(ReadOnlyMemory<byte> bytes)
     {
         var r = new ByteReader(bytes);
         var (kept, keptBytes) = (r.Int64(), r.Int64());
-        return (ReadRun(ref r), kept, keptBytes);
+        return new OrderCommand(ReadRun(ref r), kept, keptBytes) { Time = OptionalNumber(ref r), ExpiresBefore = OptionalNumber(ref r) };
     }
 
     public static byte[] WriteRun(OrderedEntries entries)
@@ -59,8 +71,14 @@ internal static class OrderCodec
     public static OrderPage ReadPage(ReadOnlyMemory<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        return new OrderPage(r.Int64(), r.Int64(), ByteReader.Array(ref r, SmallestRun, ReadRun));
+        return new OrderPage(r.Int64(), r.Int64(), ByteReader.Array(ref r, SmallestRun, ReadRun))
+        {
+            Expired = OptionalNumber(ref r),
+            FirstTime = OptionalNumber(ref r),
+        };
     }
+
+    private static long OptionalNumber(ref ByteReader r) => r.Remaining >= sizeof(long) ? r.Int64() : 0;
 
     private static void Write(ByteWriter w, OrderedEntries entries)
     {

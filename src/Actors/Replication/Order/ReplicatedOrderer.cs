@@ -18,6 +18,9 @@ internal sealed class ReplicatedOrderer(GroupId group, IActorRef node, long kept
 
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>Dates the entries of a group with a retention. Null for any other.</summary>
+    public TimeProvider? Clock { get; init; }
+
     /// <summary>The name of the replicated group that orders the messages of <paramref name="user"/>.</summary>
     public static GroupId NameFor(GroupId user) => new($"{ReservedGroups.OrderPrefix}{user}");
 
@@ -37,7 +40,8 @@ internal sealed class ReplicatedOrderer(GroupId group, IActorRef node, long kept
 
     public void Order(NodeId sender, long incarnation, long first, IReadOnlyList<ReadOnlyMemory<byte>> entries, Action<OrderOutcome, string> complete)
     {
-        var command = OrderCodec.WriteCommand(new OrderedEntries(0, sender, incarnation, first, entries), kept, keptBytes);
+        ReadOnlySpan<long> time = Clock is null ? [] : [Clock.GetUtcNow().ToUnixTimeMilliseconds()];
+        var command = OrderCodec.WriteCommand(new OrderedEntries(0, sender, incarnation, first, entries), kept, keptBytes, time);
         Client(new Submit(command, default, null, reply => complete(
             reply.Outcome switch
             {

@@ -189,6 +189,9 @@ internal sealed class Applier
     /// <summary>The last purge.</summary>
     public PurgePoint Purge { get; private set; }
 
+    /// <summary>Null unless the last purge is paced.</summary>
+    public PurgeTurn? PurgeTurn { get; private set; }
+
     /// <summary>Reads the applied position, sessions and tokens from the store.</summary>
     public void Load()
     {
@@ -208,6 +211,7 @@ internal sealed class Applier
         {
             var reader = new ByteReader(purge);
             Purge = PurgePoint.Read(ref reader);
+            PurgeTurn = reader.Remaining > 0 ? new PurgeTurn(reader.Text(), reader.Int64()) : null;
         }
 
         _isDeleted = Level >= GroupLevel.Deletions && _space.GetFull(DeletedKey) is not null;
@@ -589,7 +593,11 @@ internal sealed class Applier
             case OperationKind.BacklogSteps: _backlog.TakeSteps(operation, _reply); break;
             case OperationKind.BacklogReview: _backlog.Review(operation).Write(_reply); break;
             case OperationKind.FenceBacklog: _backlog.Fence(operation.Revision); break;
-            case OperationKind.Purge: ContinuePurge(operation.Content.Span).Write(_reply); break;
+            case OperationKind.Purge: ContinuePurge(operation.Content.Span, isPaced: false).Write(_reply); break;
+            case OperationKind.PacedPurge: ContinuePurge(operation.Content.Span, isPaced: true).Write(_reply); break;
+            case OperationKind.PurgeTurn when PurgeTurn is null: break;     // an operator's purge has followed
+            case OperationKind.PurgeTurn: SavePurge(new PurgeTurn(Encoding.UTF8.GetString(operation.Content.Span), Position.Index)); break;
+            case OperationKind.RepeatErasures: _restores.RepeatErasures(operation); break;
             case OperationKind.MayDelete or OperationKind.Delete: Delete(operation); break;
             case OperationKind.EndSession:      // ApplyCommand takes it, because no session is left for its reply
             default: throw new InvariantViolation($"the operation {operation.Kind} has no handler");
@@ -613,9 +621,9 @@ internal sealed class Applier
         _isDeleted = true;
     }
 
-    private PurgeStep ContinuePurge(ReadOnlySpan<byte> from)
+    private PurgeStep ContinuePurge(ReadOnlySpan<byte> from, bool isPaced)
     {
-        if ((_machine as IKeepsDeletedData)?.Purge(from, _context) is { } unfinished)
+        if (!isPaced && (_machine as IKeepsDeletedData)?.Purge(from, _context) is { } unfinished)
             return unfinished;
         if (_machine is IQuotesData machine)
         {
@@ -625,10 +633,22 @@ internal sealed class Applier
         }
 
         Purge = new PurgePoint(Position.Index, Revision);
+        SavePurge(isPaced ? new PurgeTurn(Node: "", Position.Index) : null);
+        return new PurgeStep(Purge, default);
+    }
+
+    private void SavePurge(PurgeTurn? turn)
+    {
+        PurgeTurn = turn;
         var record = new ByteWriter();
         Purge.Write(record);
+        if (turn is not null)
+        {
+            record.Text(turn.Node);
+            record.Int64(turn.Index);
+        }
+
         _space.Set(PurgeKey, record.ToArray());
-        return new PurgeStep(Purge, default);
     }
 
     private void SaveCore()

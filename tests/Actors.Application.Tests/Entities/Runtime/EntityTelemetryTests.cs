@@ -77,6 +77,7 @@ public sealed class EntityTelemetryTests : NotebookTest
         Assert.Contains(new Jotted("a"), Knobs.Seen);
     }
 
+    [KeepsNoPersonalData]
     private sealed class Copies(Knobs knobs) : AtLeastOnceProjection
     {
         protected override async Task HandleAsync(EventEnvelope envelope, CancellationToken cancellation)

@@ -53,6 +53,7 @@ public sealed class ProjectionClientTests : FrontEndTest
 
     private sealed record Total : IQuery<long>;
 
+    [KeepsNoPersonalData]
     private sealed class Lines : StateMachine<string, long>, IProjection<Notebook, string>, IAnswers<Total, long>
     {
         public string? CommandOf(ProjectedEvent change) => change.Event is Jotted { Text: "broken" } ? throw new FormatException() : "line";

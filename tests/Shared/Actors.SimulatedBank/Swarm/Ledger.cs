@@ -58,6 +58,7 @@ public sealed class Ledger : ReceivePersistentActor
     private void Reply() => Sender.Tell(new Entries([.. _numbers]));
 }
 
+[KeepsNoPersonalData]
 public sealed class EntryCount : StateMachine<Append, long>, IProjection<Append>, IAnswers<AllEntries, long>
 {
     protected override bool RunsOnce => true;

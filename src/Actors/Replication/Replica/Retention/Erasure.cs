@@ -1,10 +1,12 @@
+using Actors.Membership;
+using Actors.Replication.Operations;
 using Actors.Storage;
 using Actors.Wire;
 
 namespace Actors.Replication;
 
 /// <summary>Tracks which deleted data one replica must still remove from its files.</summary>
-internal sealed class Erasure(GroupKeys keys, Applier applier)
+internal sealed class Erasure(GroupKeys keys, Applier applier, NodeId node)
 {
     /// <summary>A purge waits so often for a follower that lacks entries. Then that follower needs the state.</summary>
     private const int WaitsForFollowers = 20;
@@ -13,6 +15,7 @@ internal sealed class Erasure(GroupKeys keys, Applier applier)
     private ErasureRecord _record;
     private long _deletedCounted;       // the part of the applier's count that the record has
     private long _purgeBegun;           // the index of the last purge that this run has passed to the store
+    private PurgeTurn? _turnBegun;
     private int _purgeWaits;
 
     /// <summary>Why the store has failed at the last purge; usually empty.</summary>
@@ -24,7 +27,9 @@ internal sealed class Erasure(GroupKeys keys, Applier applier)
     /// <inheritdoc cref="ErasureRecord.DeletedBytes"/>
     public long DeletedBytes => _record.DeletedBytes;
 
-    public bool OwesPurge => _purgeBegun != applier.Purge.Index;
+    public bool OwesPurge => applier.PurgeTurn is { } turn
+        ? turn.Node == node.Value && turn != _turnBegun && Purged == 0
+        : _purgeBegun != applier.Purge.Index;
 
     public void Load(IStore store)
     {
@@ -54,6 +59,7 @@ internal sealed class Erasure(GroupKeys keys, Applier applier)
     public void BeginPurge()
     {
         _purgeBegun = applier.Purge.Index;
+        _turnBegun = applier.PurgeTurn;
         _purgeWaits = 0;
         Failure = "";
     }

@@ -33,7 +33,7 @@ internal sealed class LogRetention
         _applier = store.Applier;
         _transfer = transfer;
         _followers = followers;
-        _erasure = new Erasure(store.Keys, store.Applier);
+        _erasure = new Erasure(store.Keys, store.Applier, context.Environment.Node);
         _reclaimer = _settings.IsLossy ? null : context.Environment.Reclaimer;
         if (_reclaimer is not null)
             store.Flushing += _erasure.CountDeletions;
@@ -70,7 +70,7 @@ internal sealed class LogRetention
             case LogShortened: _reclaimer?.ReclaimLogs(); break;
             case DeletionTick m: OnDeletionTick(m); break;
             case HistoryDropped { Purge: 0 }: _reclaimer?.Reclaim(_store.Keys.Begin, _store.Keys.End); break;
-            case PurgeTick: OnPurgeTick(); break;
+            case PurgeTick when _erasure.OwesPurge: OnPurgeTick(); break;
             case HistoryDropped m: EraseFromFiles(m.Purge); break;
             case Erased m: OnErased(m); break;
         }
@@ -218,8 +218,12 @@ internal sealed class LogRetention
     {
         if (_reclaimer is null)
             OnErased(new Erased(purge, ""));
+        else if (_applier.PurgeTurn is null)
+            _reclaimer.Erase(Report);
         else
-            _reclaimer.Erase(failure => _context.Self.Tell(new Erased(purge, failure), ActorRefs.NoSender));
+            _reclaimer.EraseIfRoom(Report);
+
+        void Report(string failure) => _context.Self.Tell(new Erased(purge, failure), ActorRefs.NoSender);
     }
 
     private void OnErased(Erased m)

@@ -1,0 +1,108 @@
+using Actors.Broadcast;
+using Actors.Hosting;
+using Actors.Persistence.Projections;
+using Actors.Replication.Operations;
+
+namespace Actors.Application.Tests.Erasing;
+
+/// <summary>An operator's purge reports no success while a copy is left.</summary>
+[Gate]
+public sealed class ConfirmedPurgeTests : ErasureTest
+{
+    [Fact]
+    public async Task It_fails_until_a_projection_of_all_events_has_handled_the_erasure_which_is_never_skipped()
+    {
+        var settings = new ProjectionSettings { ReadsErasures = true, Retries = 0, OnFailure = OnFailure.Skip };
+        var node = await Cluster.StartNodeAsync(app => Declare(app.AddProjection<Gazette>("gazette", settings: settings)));
+        var marker = NewMarker();
+        await ResidentAt(node).Ask(new Relocate(marker));
+        await CatchUpAsync(node);
+        Street.IsBlocked = true;
+        await ResidentAt(node).Ask(new ForgetResident());
+
+        var failure = await Assert.ThrowsAsync<OperationFailedException>(() => AdminOf(node).PurgeAsync());
+
+        Assert.Contains("projection 'gazette' is stopped", failure.Message);
+        Assert.Contains((await ShowAsync(node)).Waiting, line => line.Contains("'gazette'"));
+        Street.IsBlocked = false;
+        await node.System.GetProjections().ResumeAsync("gazette");
+        Assert.Empty((await AdminOf(node).PurgeAsync()).Remains);
+        Assert.Contains("erased residents|ann", Street.Seen);
+        Assert.False(IsInFiles(marker));
+        Assert.Contains((await ShowAsync(node)).Done, line => line.StartsWith("nodes: no file", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task It_fails_for_a_projection_that_no_program_has_any_more()
+    {
+        var node = await Cluster.StartNodeAsync(app => Declare(app.AddProjection<Gazette>("gazette", settings: new() { ReadsErasures = true })));
+        await ResidentAt(node).Ask(new Relocate("Elm Street"));
+        await ResidentAt(node).WaitForProjectionAsync("gazette", DiaryApp.Patience);
+        await Cluster.StopAsync(node);
+        Hocon = "akka.persistence.journal.replicated.keep-deleted-events = 0";
+        node = await Cluster.StartNodeAsync(Declare);
+        await ResidentAt(node).Ask(new ForgetResident());
+
+        var failure = await Assert.ThrowsAsync<OperationFailedException>(() => AdminOf(node).PurgeAsync());
+
+        Assert.Contains("no running program handles erasures in projection 'gazette'", failure.Message);
+    }
+
+    [Fact]
+    public async Task It_names_a_waiting_effect_and_then_its_topic_until_that_is_emptied()
+    {
+        var node = await Cluster.StartNodeAsync(Declare);
+        var marker = NewMarker();
+        Street.IsBlocked = true;
+        await ResidentAt(node).Ask(new Relocate(marker, "topic"));
+        await ResidentAt(node).Ask(new ForgetResident());
+        Assert.Contains((await ShowAsync(node)).Waiting, line => line.Contains("is not delivered yet"));
+        Street.IsBlocked = false;
+
+        Assert.Contains("actors topic empty moves", Assert.Single((await AdminOf(node).PurgeAsync()).Remains));
+        await AdminOf(node).EmptyTopicAsync("moves");
+
+        Assert.Empty((await AdminOf(node).PurgeAsync()).Remains);
+        Assert.False(IsInFiles(marker));
+        await GetsGapAsync(node);
+    }
+
+    [Fact]
+    public async Task It_names_the_reply_of_an_asked_entity_until_that_has_expired()
+    {
+        var node = await Cluster.StartNodeAsync(app =>
+            Declare(app.ConfigureJournal(group => group with { TokenRetention = TimeSpan.FromSeconds(8) })));
+        var marker = NewMarker();
+        await ResidentAt(node).Ask(new Relocate(marker, "ask"));
+        await ResidentAt(node).Ask(new ForgetResident());
+
+        Assert.Contains("token-retention", Assert.Single((await AdminOf(node).PurgeAsync()).Remains));
+
+        await Eventually.TrueAsync("nothing remains", async () => (await AdminOf(node).PurgeAsync()).Remains is []);
+        Assert.False(IsInFiles(marker));
+    }
+
+    [Theory]
+    [InlineData(Ordering.Total)]
+    [InlineData(Ordering.Fifo)]
+    public async Task A_topic_deletes_a_message_after_its_retention_and_goes_on(Ordering order)
+    {
+        var node = await Cluster.StartNodeAsync(app =>
+            app.AddTopic<Relocated>("moves", new BroadcastSpec(Reliability.UniformReliable, order), retention: TimeSpan.FromSeconds(3)));
+        var topic = node.Get<Topic<Relocated>>();
+        await topic.PublishAsync(new Relocated("old"));
+        Assert.Equal(0, (await FirstAsync(node)).Missed);
+
+        await GetsGapAsync(node);
+
+        var later = topic.ListenAsync();
+        await topic.PublishAsync(new Relocated("new"));
+        Assert.Equal("new", (await later.FirstAsync()).Message?.Address);
+    }
+
+    private static Task GetsGapAsync(DiaryApp node) =>
+        Eventually.TrueAsync("a new subscriber gets a gap", async () => await FirstAsync(node) is { Missed: 1, Payload.IsEmpty: true });
+
+    private static ValueTask<Delivered> FirstAsync(DiaryApp node) =>
+        node.Get<IBroadcast>().Group("moves").SubscribeAsync(BroadcastCursor.Start).FirstAsync();
+}

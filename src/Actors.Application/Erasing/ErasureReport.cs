@@ -46,7 +46,7 @@ internal sealed class ErasureReport(ClusterNode node, ErasureBound bound, Erasur
         {
             var holders = (await survey.FindHoldersAsync([erasure], stop).ConfigureAwait(false)).GetValueOrDefault(erasure) ?? [];
             entry.Waiting.AddRange(holders.Select(holder => holder.Line));
-            if (holders.TrueForAll(holder => holder == ErasureSurvey.Undelivered))
+            if (!holders.Exists(holder => holder.IsProjection))
                 entry.Done.Add("projections: all have forgotten it");
         }
         catch (OperationFailedException e)

@@ -1,6 +1,8 @@
+using Actors.Clustering;
 using Actors.EntityRuntime;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
+using Actors.Replication;
 using Actors.Replication.Operations;
 
 namespace Actors.Erasing;
@@ -10,11 +12,13 @@ internal sealed record Erasure(OpenErasure Open, int Group);
 
 /// <summary>Reads the open erasures of the entities' journal, and asks who still holds their data.</summary>
 /// <remarks>Each call throws an <see cref="OperationFailedException"/> when a group does not answer.</remarks>
-internal sealed class ErasureSurvey(PluginData journal, IReadOnlyCollection<HostedClass> entities, ReadModels readModels)
+internal sealed class ErasureSurvey(ClusterNode node, PluginData journal, IReadOnlyCollection<HostedClass> entities, ReadModels readModels)
 {
     private const int QueriesAtOnce = 32;
 
-    public static readonly Holder Undelivered =
+    private static readonly TimeSpan CopyTimeout = TimeSpan.FromSeconds(10);
+
+    private static readonly Holder Undelivered =
         new("a message or an effect of an erased entity is not delivered yet: see 'actors backlog'", MayPass: true);
 
     /// <summary>Null until this node knows the groups.</summary>
@@ -55,21 +59,30 @@ internal sealed class ErasureSurvey(PluginData journal, IReadOnlyCollection<Host
         if (erasures.Count == 0)
             return found;
         var groups = await GroupsAsync().ConfigureAwait(false);
+        var copies = RestoredJournals();
         var projectionsOf = await readModels.ReadAsync(stop).ConfigureAwait(false);
         foreach (var some in erasures.Chunk(QueriesAtOnce))
         {
-            var backlogs = await Task.WhenAll(some.Select(each => HasBacklogAsync(each, groups))).WaitAsync(stop).ConfigureAwait(false);
-            foreach (var (erasure, hasBacklog) in some.Zip(backlogs))
-            {
-                List<Holder> holders = [.. projectionsOf(erasure.Open, erasure.Group)];
-                if (hasBacklog)
-                    holders.Add(Undelivered);
-                if (holders.Count > 0)
-                    found[erasure] = holders;
-            }
+            var all = await Task.WhenAll(some.Select(HoldersOfAsync)).WaitAsync(stop).ConfigureAwait(false);
+            foreach (var (erasure, holders) in some.Zip(all).Where(each => each.Second.Count > 0))
+                found[erasure] = holders;
         }
 
         return found;
+
+        async Task<List<Holder>> HoldersOfAsync(Erasure erasure)
+        {
+            List<Holder> holders = [.. projectionsOf(erasure.Open, erasure.Group)];
+            if (await HasBacklogAsync(erasure, groups).ConfigureAwait(false))
+                holders.Add(Undelivered);
+            foreach (var copy in copies)
+            {
+                if (await copy.HighestAsync(erasure.Open.Id).ConfigureAwait(false) > 0)
+                    holders.Add(new Holder($"the restored copy '{copy.Group.Id.Name}' has an erased entity: delete it", MayPass: false));
+            }
+
+            return holders;
+        }
     }
 
     /// <summary>Records that no node's file has their data.</summary>
@@ -83,6 +96,15 @@ internal sealed class ErasureSurvey(PluginData journal, IReadOnlyCollection<Host
     private static bool IsFromBefore(Parcel parcel, OpenErasure erasure) => parcel.Kind is ParcelKind.Message
         ? parcel.From.PersistenceId == erasure.Id && PayloadStamp.Split(parcel.Payload).Stamp.Erasure < erasure.Mark
         : parcel.IsErasedBy(erasure.Mark);
+
+    // No erasure reaches a journal that was restored under another name.
+    private List<JournalClient> RestoredJournals() => node.Root?.Local.Copy is not { } root ? [] :
+    [
+        .. from id in root.Groups.Keys
+           where node.DescriptorOf(id)?.Kind is GroupKind.Journal && !HasGroup(id.Name.Value)
+           where RestoredCopy.In(root, id.Name.Value) is not null
+           select new JournalClient(node.ClientOf(id), node.Time, CopyTimeout),
+    ];
 
     // Its own group comes first, because a message leaves that only when another one has it.
     private async Task<bool> HasBacklogAsync(Erasure erasure, List<ErasureJournal> groups)

@@ -11,7 +11,10 @@ namespace Actors.Erasing;
 /// <summary>Something that has not confirmed an erasure.</summary>
 /// <param name="Line">Says what it is, and what helps.</param>
 /// <param name="MayPass">True when it may confirm by itself within moments.</param>
-internal sealed record Holder(string Line, bool MayPass);
+internal sealed record Holder(string Line, bool MayPass)
+{
+    public bool IsProjection { get; init; }
+}
 
 /// <summary>Finds the projections of the cluster that may still have the data of an erased entity.</summary>
 /// <param name="plugin">The journal of the entities.</param>
@@ -29,7 +32,8 @@ internal sealed class ReadModels(
     {
         var records = FindAdmin() is { } admin ? await admin.RecordsAsync(stop).ConfigureAwait(false) : [];
         records.RemoveAll(each => !Source.IsIn(each.Record.Shape.Source, plugin));
-        return (erasure, group) => records.Select(each => HolderOf(each.Name, each.Record, erasure, group)).OfType<Holder>();
+        return (erasure, group) => records.Select(each => HolderOf(each.Name, each.Record, erasure, group)).OfType<Holder>()
+            .Select(holder => holder with { IsProjection = true });
     }
 
     private static Holder? BehindOf(string name, ProjectionRecord record, OpenErasure erasure, int group)

@@ -194,7 +194,7 @@ internal static class ApplicationParts
             var entities = parts.Declared!.Durable.Values;
             var readModels = new ReadModels(
                 host.Node, plugin, [.. parts.Plan.Features.OfType<IDeclaresProjection>()], entities, parts.ErasureRoles, parts.ProjectionAdmins);
-            return new ErasureSurvey(parts.Journals.DataOf(plugin), entities, readModels);
+            return new ErasureSurvey(host.Node, parts.Journals.DataOf(plugin), entities, readModels);
         });
     }
 

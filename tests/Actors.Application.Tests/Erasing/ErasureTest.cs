@@ -12,10 +12,10 @@ namespace Actors.Application.Tests.Erasing;
 [Name("residents")] internal interface IResident;
 [Name("relocate")] internal sealed record Relocate(string Address, string Path = "event") : IRequest<Residence>;
 [Name("forget-resident")] internal sealed record ForgetResident : IRequest<Residence>;
-[Name("where")] internal sealed record Where : IRequest<Residence>;
+[Name("where-resident")] internal sealed record Where : IRequest<Residence>;
 [Name("residence")] internal sealed record Residence(string Address = "");
 [Name("relocated")] internal sealed record Relocated(string Address);
-[Name("stamp")] internal sealed record Stamp(string Text) : IRequest<Residence>;
+[Name("post-stamp")] internal sealed record Stamp(string Text) : IRequest<Residence>;
 [Name("post-card")] internal sealed record PostCard(string Text);
 
 internal sealed record Registration(string Id, string? Address);

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Actors.Backups;
+using Actors.Replication.Operations;
 using Actors.Typed;
 
 namespace Actors.Application.Tests.Erasing;
@@ -48,6 +49,18 @@ public sealed class RepeatedErasureTests : ErasureTest
         Assert.Equal(["ann", "bob", "again"], await AddressesAsync());
         await StartAsync($"""restore-backup = "{first}" """);
         Assert.Equal(["ann", "bob", ""], await AddressesAsync());
+    }
+
+    [Fact]
+    public async Task A_purge_fails_while_a_copy_of_the_journal_has_the_entity()
+    {
+        await FillAndBackUpAsync();
+        await AdminOf(_node).RestoreAsync(AdminOf(_node).Backups!, new() { Selection = new(BackupScope.Journal, "persistence"), As = "old" });
+        await EraseAsync("ann");
+
+        var failure = await Assert.ThrowsAsync<OperationFailedException>(() => AdminOf(_node).PurgeAsync());
+
+        Assert.Contains("the restored copy 'old", failure.Message);
     }
 
     [Fact]

@@ -184,7 +184,8 @@ public sealed class ActorsBuilder
             throw new ConfigurationException($"the topic '{name}' appears twice: give each topic its own type and its own name");
         Services.Add(ServiceDescriptor.Singleton(all => new Topic<TMessage>(topic, Codec, all.GetRequiredService<WebServerStop>())));
         var chosen = spec ?? new BroadcastSpec(Reliability.UniformReliable, Ordering.Total);
-        NodeSteps.Add((node, _) => node.AddBroadcastDefaults(name, group => group with { AllNodes = true, Spec = chosen, HasRetention = true }));
+        NodeSteps.Add((node, _) =>
+            node.AddBroadcastDefaults(name, group => group with { AllNodes = true, Spec = chosen, HasRetention = true }));
         return typeof(TMessage).Assembly == typeof(string).Assembly ? this : AddNamedTypes(typeof(TMessage).Assembly);
     }
 

@@ -12,7 +12,8 @@ internal static class S3Versions
     {
         try
         {
-            var status = (await client.GetBucketVersioningAsync(address.Bucket, cancellation).ConfigureAwait(false)).VersioningConfig?.Status;
+            var answer = await client.GetBucketVersioningAsync(address.Bucket, cancellation).ConfigureAwait(false);
+            var status = answer.VersioningConfig?.Status;
             if (status != VersionStatus.Enabled && status != VersionStatus.Suspended)
                 return null;
         }
@@ -31,7 +32,8 @@ internal static class S3Versions
     {
         try
         {
-            return (await client.GetLifecycleConfigurationAsync(address.Bucket, cancellation).ConfigureAwait(false)).Configuration?.Rules ?? [];
+            var answer = await client.GetLifecycleConfigurationAsync(address.Bucket, cancellation).ConfigureAwait(false);
+            return answer.Configuration?.Rules ?? [];
         }
         catch (AmazonS3Exception e) when (e.ErrorCode is "NoSuchLifecycleConfiguration")
         {
@@ -43,7 +45,8 @@ internal static class S3Versions
     {
         var expiresEachVersion = rule.NoncurrentVersionExpiration is { NoncurrentDays: > 0, NewerNoncurrentVersions: null or 0 };
 #pragma warning disable CS0618 // Rules that older tools have written have their prefix there.
-        var covers = folder.StartsWith(rule.Prefix ?? "", StringComparison.Ordinal) && Covers(rule.Filter?.LifecycleFilterPredicate, folder);
+        var covers = folder.StartsWith(rule.Prefix ?? "", StringComparison.Ordinal)
+            && Covers(rule.Filter?.LifecycleFilterPredicate, folder);
 #pragma warning restore CS0618
         return rule.Status == LifecycleRuleStatus.Enabled && expiresEachVersion && covers;
     }

@@ -146,7 +146,7 @@ internal sealed class Reclaimer : IReclaimer, IDisposable
         _volume.Measure();
         var bytes = Enum.GetValues<Table>().SelectMany(_tables.Database.FilesOf).Sum(file => file.Bytes);
         if (_volume.Space is { } space && space.Free < bytes + space.Reserve)
-            throw new IOException($"a purge needs {(bytes + space.Reserve) >> 20} MiB free, and the disk has {space.Free >> 20}: add space");
+            throw new IOException($"a purge needs {(bytes + space.Reserve) >> 20} MiB free, but has {space.Free >> 20}: add space");
     }
 
     // Without room, a compaction returns as if it had worked.

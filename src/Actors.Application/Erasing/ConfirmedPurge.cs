@@ -1,5 +1,4 @@
 using Actors.Clustering;
-using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Timing;
 using Actors.Wire;

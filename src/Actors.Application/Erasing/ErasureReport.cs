@@ -1,7 +1,6 @@
 using Actors.Clustering;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
-using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Wire;
 
@@ -28,7 +27,7 @@ internal sealed class ErasureReport(ClusterNode node, ErasureBound bound, Erasur
         {
             await AddHoldersAsync(entry, new Erasure(open, index), stop).ConfigureAwait(false);
             var nodes = string.Join(", ", node.Root?.Local.Copy.Usable.Select(each => each.Name) ?? node.Nodes);
-            entry.Waiting.Add($"nodes: the files of {nodes} may have the data until a purge, which is due by {progress.Time + bound.Limit:u}");
+            entry.Waiting.Add($"nodes: the files of {nodes} may have the data until a purge, due by {progress.Time + bound.Limit:u}");
         }
         else
         {

@@ -68,7 +68,7 @@ internal sealed class ErasureWatch
         if (Overdue == TimeSpan.Zero)
             return HealthCheckResult.Healthy();
         var reason = _purge.Obstacle is [_, ..] known ? known : "'actors purge' names the obstacle";
-        return HealthCheckResult.Degraded($"the data of an erased entity is older than {ErasureBound.Setting}, and is not purged: {reason}");
+        return HealthCheckResult.Degraded($"an erasure is older than {ErasureBound.Setting}, and its data is not purged: {reason}");
     }
 
     private void OnErasuresSeen(string group, long? oldest)

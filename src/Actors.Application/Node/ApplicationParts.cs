@@ -192,8 +192,8 @@ internal static class ApplicationParts
         {
             var plugin = parts.System.Settings.Config.GetString(EntityHost.JournalSetting);
             var entities = parts.Declared!.Durable.Values;
-            var readModels = new ReadModels(
-                host.Node, plugin, [.. parts.Plan.Features.OfType<IDeclaresProjection>()], entities, parts.ErasureRoles, parts.ProjectionAdmins);
+            var projections = parts.Plan.Features.OfType<IDeclaresProjection>().ToList();
+            var readModels = new ReadModels(host.Node, plugin, projections, entities, parts.ErasureRoles, parts.ProjectionAdmins);
             return new ErasureSurvey(host.Node, parts.Journals.DataOf(plugin), entities, readModels);
         });
     }

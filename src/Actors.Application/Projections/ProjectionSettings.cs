@@ -55,7 +55,8 @@ public sealed record ProjectionSettings
     /// <summary>True lets it continue without events that were deleted before it read them. By default, it stops for an operator.</summary>
     public bool AcceptGaps { get; init; }
 
-    /// <summary>True gives a projection of all events an <see cref="EntityErased"/> for each erasure. One of a class always gets it.</summary>
+    /// <summary>True gives a projection of all events an <see cref="EntityErased"/> for each erasure.</summary>
+    /// <remarks>A projection of a class of entities always gets it.</remarks>
     public bool ReadsErasures { get; init; }
 
     internal Backoff Backoff => new(RetryAfter, LongestPause);

@@ -20,7 +20,8 @@ internal static class ActorsBlock
         "tls", "insecure", "direct", "http", "telemetry", "client", "groups", "keyspaces", "zone", "regions", "region-delay", "tags",
         "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher",
         "read-dispatcher", "backup", "restore-from", "restore-backup", "restore-time", "restore-cluster", "restore-skip", "restore-map",
-        "restore-undo-erasures", "erase-within", "call-timeout", "disk-reserve", "pause-inboxes", "max-waiting-tells", AkkaCheck.OverrideKey,
+        "restore-undo-erasures", "erase-within", "call-timeout", "disk-reserve", "pause-inboxes", "max-waiting-tells",
+        AkkaCheck.OverrideKey,
     ];
 
     internal static readonly string[] ClientKeys = ["request-timeout", "window", "max-queued", "min-retransmit"];

@@ -49,7 +49,8 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
 
     public Task<byte[]?> ReadAsync(string path, int maxBytes, CancellationToken cancellation)
     {
-        Require((PlaceOf(path), isBackup) is (Place.Manifest, _) or (Place.Chunk or Place.OfIncrement or Place.Erasures, false), "read", path);
+        var place = PlaceOf(path);
+        Require((place, isBackup) is (Place.Manifest, _) or (Place.Chunk or Place.OfIncrement or Place.Erasures, false), "read", path);
         return target.ReadAsync(path, Math.Min(maxBytes, Manifest.MaxBytes), cancellation);
     }
 

@@ -41,7 +41,8 @@ internal sealed class BackupChoice(BackupRepository repository, RestoreOptions o
     public async Task<List<string>> ClustersFromAsync(Manifest point, IEnumerable<StoredPoint> points)
     {
         await ReadTimelinesAsync(points).ConfigureAwait(false);
-        var lines = (await HeadsAsync().ConfigureAwait(false)).Select(LineOf).Where(line => line.Exists(each => each.Id == point.ClusterId));
+        var heads = await HeadsAsync().ConfigureAwait(false);
+        var lines = heads.Select(LineOf).Where(line => line.Exists(each => each.Id == point.ClusterId));
         var later = lines.Select(line => line.TakeWhile(each => each.Id != point.ClusterId).ToList()).ToList();
 
         // Where the point's cluster is the end of a line itself, the others are copies for staging.

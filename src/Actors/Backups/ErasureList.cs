@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Actors.Replication.Operations;
 using Actors.Wire;
@@ -37,7 +36,7 @@ internal sealed class ErasureList(BackupRepository repository, string cluster, C
     {
         List<ListedErasure> erasures = [];
         var names = await repository.Target.ListAsync(FolderOf(group), cancellation).ConfigureAwait(false);
-        var later = names.Where(name => IsFile(name) && long.Parse(name[..16], NumberStyles.HexNumber, CultureInfo.InvariantCulture) > revision);
+        var later = names.Where(IsFile).Where(name => Convert.ToInt64(name[..16], fromBase: 16) > revision);
         foreach (var batch in later.Chunk(16))
         {
             var files = await Task.WhenAll(batch.Select(name => ReadAsync(FolderOf(group), name))).ConfigureAwait(false);
@@ -54,7 +53,7 @@ internal sealed class ErasureList(BackupRepository repository, string cluster, C
 
     private async Task<ListedErasure[]> ReadAsync(string folder, string name)
     {
-        const string Otherwise = "or let all later erasures be undone with --undo-erasure or actors.restore-undo-erasures, and the value '*'";
+        const string Otherwise = "or undo all later erasures with the value '*' for --undo-erasure or actors.restore-undo-erasures";
         var path = $"{folder}/{name}";
         var fields = name.Split('-');
         var cipher = repository.Ciphers.FirstOrDefault(each => KeyNameOf(each) == fields[1])

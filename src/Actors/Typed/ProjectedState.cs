@@ -78,9 +78,11 @@ internal static class ProjectedState
     /// <inheritdoc cref="ITakesBatches.PartsOf"/>
     public static List<BatchPart>? PartsOf(ReadOnlyMemory<byte> request)
     {
-        if (request.Span is not [(byte)TypedRequest.Project, (byte)ProjectStep.CommitParts or (byte)ProjectStep.CommitPartsWithContexts, ..])
+        if (request.Span is not [(byte)TypedRequest.Project, var step, ..])
             return null;
-        var blocksPerCall = request.Span[1] is (byte)ProjectStep.CommitParts ? 1 : 2;
+        if ((ProjectStep)step is not (ProjectStep.CommitParts or ProjectStep.CommitPartsWithContexts))
+            return null;
+        var blocksPerCall = (ProjectStep)step is ProjectStep.CommitParts ? 1 : 2;
         var reader = new ByteReader(request[2..]);
         reader.Text();      // the projection
         reader.Raw(sizeof(byte) + sizeof(long) + sizeof(bool));     // the slice, its fence and the flag

@@ -1,7 +1,6 @@
 using System.IO.Compression;
 using System.Text;
 using Actors.Backups;
-using Actors.Hosting;
 using Actors.Persistence.Projections;
 using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -39,7 +38,8 @@ public sealed class AutomaticPurgeTests : ErasureTest
         Assert.Equal(markers.Keys, Found(marker => IsInFiles(marker, "n1")));
 
         await residents["ann"].Ask(new ForgetResident());
-        Assert.Contains((await ShowAsync(nodes[1])).Waiting, line => line.StartsWith("nodes: the files of n0, n1, n2", StringComparison.Ordinal));
+        Assert.Contains((await ShowAsync(nodes[1])).Waiting,
+            line => line.StartsWith("nodes: the files of n0, n1, n2", StringComparison.Ordinal));
         await ShowsAsync(nodes[1], Purged);
 
         Assert.Equal(["kept"], Found(marker => nodes.Index().Any(node => IsInFiles(marker, $"n{node.Index}"))));
@@ -97,14 +97,14 @@ public sealed class AutomaticPurgeTests : ErasureTest
     [Fact]
     public async Task A_node_without_room_does_not_begin()
     {
-        var free = new DriveInfo(Cluster.Folder).AvailableFreeSpace;
-        Hocon = "actors.erase-within = 10 s";
+        Hocon = "akka.persistence.journal.replicated.keep-deleted-events = 0";
         var node = await Cluster.StartNodeAsync(Declare);
         await ResidentAt(node).Ask(new Relocate(NewMarker()));
         await ResidentAt(node).Ask(new ForgetResident());
+        await ShowsAsync(node, "projections: all");
         await Cluster.StopAsync(node);
 
-        Hocon += $"\nactors.disk-reserve = {free + (free / 2)}";
+        Hocon = $"actors {{ erase-within = 10 s, disk-reserve = {new DriveInfo(Cluster.Folder).AvailableFreeSpace / 2 * 3} }}";
         node = await Cluster.StartNodeAsync(Declare);
 
         await HealthIsAsync(node, HealthStatus.Degraded, "MiB free");

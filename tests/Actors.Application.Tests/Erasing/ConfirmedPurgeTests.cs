@@ -35,11 +35,12 @@ public sealed class ConfirmedPurgeTests : ErasureTest
     [Fact]
     public async Task It_fails_for_a_projection_that_no_program_has_any_more()
     {
-        var node = await Cluster.StartNodeAsync(app => Declare(app.AddProjection<Gazette>("gazette", settings: new() { ReadsErasures = true })));
+        Hocon = "akka.persistence.journal.replicated.keep-deleted-events = 0";
+        var settings = new ProjectionSettings { ReadsErasures = true };
+        var node = await Cluster.StartNodeAsync(app => Declare(app.AddProjection<Gazette>("gazette", settings: settings)));
         await ResidentAt(node).Ask(new Relocate("Elm Street"));
         await ResidentAt(node).WaitForProjectionAsync("gazette", DiaryApp.Patience);
         await Cluster.StopAsync(node);
-        Hocon = "akka.persistence.journal.replicated.keep-deleted-events = 0";
         node = await Cluster.StartNodeAsync(Declare);
         await ResidentAt(node).Ask(new ForgetResident());
 
@@ -80,6 +81,27 @@ public sealed class ConfirmedPurgeTests : ErasureTest
 
         await Eventually.TrueAsync("nothing remains", async () => (await AdminOf(node).PurgeAsync()).Remains is []);
         Assert.False(IsInFiles(marker));
+    }
+
+    [Fact]
+    public async Task A_node_without_a_group_confirms_when_it_has_purged_by_itself()
+    {
+        var ports = Ports.Free(4);
+        var nodes = await Task.WhenAll(ports.Select((_, node) => Cluster.StartNodeAsync(DeclareOffices, node, ports)));
+        await nodes[0].Get<Entities<PostOffice>>()["near"].Ask(new Stamp(""));
+        var holders = (await AdminOf(nodes[0]).PurgeAsync()).Nodes.Select(node => node.Value);
+        var idle = Assert.Single(Enumerable.Range(0, ports.Length), node => !holders.Contains($"n{node}"));
+        var asked = nodes[(idle + 1) % ports.Length];
+
+        await Cluster.StopAsync(nodes[idle]);
+        var failure = await Assert.ThrowsAsync<OperationFailedException>(() => AdminOf(asked).PurgeAsync());
+        var back = await Cluster.StartNodeAsync(DeclareOffices, idle, ports);
+
+        Assert.Contains($"n{idle} is no member and cannot be asked", failure.Message);
+        await Eventually.TrueAsync("it is clean", () => HostParts.Of(back.System).Disk.Labels[Purge.IdleLabel] is Purge.IdleAndClean);
+        Assert.Empty((await AdminOf(asked).PurgeAsync()).Remains);
+
+        static void DeclareOffices(ActorsBuilder app) => app.AddEntity<PostOffice>("offices", shards: 1);
     }
 
     [Theory]

@@ -147,7 +147,8 @@ public abstract class ErasureTest : IAsyncLifetime
 
     private protected static Task HealthIsAsync(DiaryApp app, HealthStatus status, string text = "") => Eventually.TrueAsync(
         $"the erasures are {status}",
-        async () => await MixedCluster.HealthAsync(app, "erasures") is var check && check.Status == status && $"{check.Description}".Contains(text));
+        async () => await MixedCluster.HealthAsync(app, "erasures") is var check
+            && check.Status == status && $"{check.Description}".Contains(text));
 
     private protected void Declare(ActorsBuilder app) => app
         .AddEntity<Resident>("residents", shards: 2).AddEntity<PostOffice>("offices", shards: 2)
@@ -155,5 +156,6 @@ public abstract class ErasureTest : IAsyncLifetime
         .AddTopic<Relocated>("moves").AddProjection<Register>("register")
         .ConfigureAkka(akka => akka.AddHocon($"akka.persistence.journal.replicated.groups = 3\n{Hocon}", HoconAddMode.Prepend));
 
-    private protected bool IsInFiles(string marker, string folder = "") => StoredFiles.With(Path.Combine(Cluster.Folder, folder), marker).Count > 0;
+    private protected bool IsInFiles(string marker, string folder = "") =>
+        StoredFiles.With(Path.Combine(Cluster.Folder, folder), marker).Count > 0;
 }

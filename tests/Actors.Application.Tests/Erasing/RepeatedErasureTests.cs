@@ -55,7 +55,8 @@ public sealed class RepeatedErasureTests : ErasureTest
     public async Task A_purge_fails_while_a_copy_of_the_journal_has_the_entity()
     {
         await FillAndBackUpAsync();
-        await AdminOf(_node).RestoreAsync(AdminOf(_node).Backups!, new() { Selection = new(BackupScope.Journal, "persistence"), As = "old" });
+        await AdminOf(_node).RestoreAsync(AdminOf(_node).Backups!,
+            new() { Selection = new(BackupScope.Journal, "persistence"), As = "old" });
         await EraseAsync("ann");
 
         var failure = await Assert.ThrowsAsync<OperationFailedException>(() => AdminOf(_node).PurgeAsync());

@@ -16,7 +16,8 @@ internal sealed record TextsOf(string Book) : IQuery<string[]>;
 /// <summary>The lines of each notebook.</summary>
 internal sealed class Shelf : StateMachine<Shelved, bool>, IProjection<Notebook, Shelved>, IAnswers<TextsOf, string[]>
 {
-    public Shelved CommandOf(ProjectedEvent change) => new(change.EntityId, change.Event is EntityErased ? null : ((Jotted)change.Event).Text);
+    public Shelved CommandOf(ProjectedEvent change) =>
+        new(change.EntityId, change.Event is EntityErased ? null : ((Jotted)change.Event).Text);
 
     public string[] Answer(TextsOf query) => [.. List<string>(query.Book)];
 

@@ -63,7 +63,7 @@ public sealed class S3AnswersTests : IAsyncLifetime
     [InlineData("Enabled", "<Status>Enabled</Status><Filter><Prefix>shop/</Prefix></Filter>", null)]
     [InlineData("Enabled", "<Status>Enabled</Status><Filter><Prefix>logs/</Prefix></Filter>", "NoncurrentVersionExpiration")]
     [InlineData("Enabled", "<Status>Enabled</Status><Prefix>logs/</Prefix>", "NoncurrentVersionExpiration")]
-    [InlineData("Enabled", "<Status>Enabled</Status><Filter><Tag><Key>a</Key><Value>b</Value></Tag></Filter>", "NoncurrentVersionExpiration")]
+    [InlineData("Enabled", "<Status>Enabled</Status><Filter><Tag><Key>a</Key><Value>b</Value></Tag></Filter>", "lifecycle rule")]
     [InlineData("Enabled", "<Status>Disabled</Status><Filter></Filter>", "NoncurrentVersionExpiration")]
     [InlineData("Enabled", "denied", "rules cannot be read: s3://backups/shop: access is denied: allow s3:GetBucketVersioning")]
     public async Task A_target_says_when_no_rule_expires_the_versions_of_removed_backups(string versioning, string? rule, string? advice)

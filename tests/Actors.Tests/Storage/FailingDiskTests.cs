@@ -64,6 +64,29 @@ public sealed class FailingDiskTests : IDisposable
         Assert.Equal(value[..1024], tables.Get(Table.Log, BitConverter.GetBytes(0)));
     }
 
+    [SkippableTheory, Gate]
+    [InlineData(true, "a purge needs")]
+    [InlineData(false, "")]
+    public async Task An_erasure_without_room_for_a_second_copy_fails(bool asksForRoom, string reason)
+    {
+        using var disk = Disk.Memory(_folder, megabytes: 600);
+        using var store = disk.OpenStore();
+        store.Append(1, 90, size: MiB, table: Table.State);
+        await store.EraseAsync();
+        var drive = new DriveInfo(disk.Data);
+        disk.Resize(megabytes: (int)((drive.TotalSize - drive.AvailableFreeSpace) / MiB) + 60);
+        var done = new TaskCompletionSource<string>();
+
+        if (asksForRoom)
+            store.Reclaimer.EraseIfRoom(done.SetResult);
+        else
+            store.Reclaimer.Erase(done.SetResult);
+
+        var failure = await done.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.NotEmpty(failure);
+        Assert.StartsWith(reason, failure, StringComparison.Ordinal);
+    }
+
     [SkippableFact, Gate]
     public void Overwritten_values_do_not_fill_a_small_volume()
     {

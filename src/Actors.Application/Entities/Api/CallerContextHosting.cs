@@ -7,7 +7,7 @@ namespace Actors;
 public static class CallerContextHosting
 {
     /// <summary>Sets the context of each web request. Call it after <c>UseAuthentication</c>, if the application calls that.</summary>
-    /// <example><code>app.UseCallerContext(http => CallerContext.Of("user", http.User.FindFirstValue(ClaimTypes.NameIdentifier)));</code></example>
+    /// <example><code>app.UseCallerContext(http => CallerContext.Of("user", http.User.FindFirst("sub")?.Value));</code></example>
     public static IApplicationBuilder UseCallerContext(this IApplicationBuilder app, Func<HttpContext, CallerContext> contextOf)
     {
         ArgumentNullException.ThrowIfNull(contextOf);

@@ -7,7 +7,8 @@ namespace Actors.Persistence.EntityStore;
 /// <param name="Open">Null when no node's file has the data any more.</param>
 internal sealed record ErasureProgress(DateTimeOffset Time, DateTimeOffset CompletedAt, bool IsListed, OpenErasure? Open);
 
-/// <summary>Reads and changes the <see cref="ErasureLedger"/> of one group. Each failure is an <see cref="OperationFailedException"/>.</summary>
+/// <summary>Reads and changes the <see cref="ErasureLedger"/> of one group.</summary>
+/// <remarks>Each failure is an <see cref="OperationFailedException"/>.</remarks>
 internal sealed class ErasureJournal(JournalClient journal)
 {
     public string Group => journal.Group.Id.Value;

@@ -6,7 +6,7 @@ using Actors.Wire;
 
 namespace Actors.Persistence.EntityStore;
 
-/// <summary>The second byte of <see cref="JournalRequest.ChangeErasures"/> and <see cref="JournalRequest.ReadErasures"/>. They stay.</summary>
+/// <summary>The second byte of a command or query of the <see cref="ErasureLedger"/>. The numbers are in logs, so they stay.</summary>
 internal enum ErasureStep : byte
 {
     Search = 1,
@@ -26,7 +26,8 @@ internal enum ErasureStep : byte
 /// <param name="HasEvents">True while its events are not all removed, as when they are kept for a projection.</param>
 internal sealed record OpenErasure(string Id, long Time, long Mark, long Place, bool HasEvents)
 {
-    public static OpenErasure Read(ref ByteReader reader) => new(reader.Text(), reader.Int64(), reader.Int64(), reader.Int64(), reader.Bool());
+    public static OpenErasure Read(ref ByteReader reader) =>
+        new(reader.Text(), reader.Int64(), reader.Int64(), reader.Int64(), reader.Bool());
 
     public void Write(ByteWriter writer)
     {
@@ -184,11 +185,12 @@ internal static class ErasureLedger
     private static IEnumerable<KeyValuePair<byte[], byte[]>> All(IStateReader state, EntityRow kind) =>
         state.Scan(EntitySpace.SharedKey(kind), EntitySpace.SharedKey(kind + 1));
 
-    private static byte[] OpenKey(long time, ReadOnlySpan<byte> id) => EntitySpace.SharedKey(EntityRow.OpenErasure, [.. Cells.BytesOf(time), .. id]);
+    private static byte[] OpenKey(long time, ReadOnlySpan<byte> id) =>
+        EntitySpace.SharedKey(EntityRow.OpenErasure, [.. Cells.BytesOf(time), .. id]);
 
     private static byte[] UnlistedKey(ReadOnlySpan<byte> id) => EntitySpace.SharedKey(EntityRow.UnlistedErasure, id);
 
-    private static long TimeIn(byte[] openKey) => Cells.NumberIn(openKey[KindBytes..(KindBytes + sizeof(long))]);
+    private static long TimeIn(byte[] openKey) => Cells.NumberIn(openKey.AsSpan(KindBytes, sizeof(long)));
 
     private static byte[] Pair(long first, long second) => [.. EventLists.RowOf(first), .. EventLists.RowOf(second)];
 }

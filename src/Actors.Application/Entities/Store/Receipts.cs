@@ -123,7 +123,7 @@ internal sealed class Receipts
             .Any(key => !key.AsSpan().StartsWith(ErasingKey(receipt: [])) && IsAnswerToEntity(state.Get(key)));
     }
 
-    /// <summary>Removes the receipts whose time is up, which otherwise only commits do. It also erases those that may quote erased data.</summary>
+    /// <summary>Removes expired receipts, which otherwise only commits do. It also erases those that may quote erased data.</summary>
     /// <param name="callsBefore">The receipts of all earlier calls go.</param>
     /// <param name="asksBefore">Earlier answers to other entities, and those of erasing requests, are erased.</param>
     /// <param name="after">What the step before has returned; empty at first.</param>

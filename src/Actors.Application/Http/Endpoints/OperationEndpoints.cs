@@ -88,7 +88,8 @@ internal sealed class OperationEndpoints(IClusterAdmin admin, NodeInfo self)
         var context = request.Context;
         _ = new Query(context);
         var (groups, nodes, remains) = await admin.PurgeAsync(context.RequestAborted).OrConflict("not-purged");
-        await context.AnswerAsync(new PurgeDocument([.. groups.Select(group => group.Value)], [.. nodes.Select(node => node.Value)], remains));
+        await context.AnswerAsync(
+            new PurgeDocument([.. groups.Select(group => group.Value)], [.. nodes.Select(node => node.Value)], remains));
     }
 
     public async Task EmptyTopicAsync(HttpContext context, GroupId topic)

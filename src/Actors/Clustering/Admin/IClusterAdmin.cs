@@ -120,7 +120,8 @@ public interface IClusterAdmin
     /// <exception cref="OperationFailedException">A node or a projection has not confirmed. The message names each one.</exception>
     Task<PurgeResult> PurgeAsync(CancellationToken cancellation = default);
 
-    /// <summary>Deletes all messages that a topic keeps, or another broadcast group that a log orders. A late listener gets a gap.</summary>
+    /// <summary>Deletes all messages that a topic keeps, or another broadcast group that a log orders.</summary>
+    /// <remarks>A listener that lacks some of them gets a gap.</remarks>
     Task EmptyTopicAsync(string name, CancellationToken cancellation = default) =>
         throw new NotSupportedException($"{GetType().Name} cannot empty a topic");
 

@@ -28,7 +28,7 @@ internal sealed class LaterErasures(BackupRepository repository, RestoreOptions 
         }
 
         if (options.UndoErasures.Except(found.Values.SelectMany(all => all).Select(each => each.Id)).FirstOrDefault() is { } unknown)
-            throw GroupOperator.Refused($"'{unknown}' was not erased after {point.Id}: name the persistence id, as in 'actors entity show'");
+            throw GroupOperator.Refused($"'{unknown}' was not erased after {point.Id}: take the stored id from 'actors entity show'");
         return found.ToDictionary(each => each.Key, each => ToRepeat(each.Value));
     }
 

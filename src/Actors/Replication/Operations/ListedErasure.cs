@@ -20,7 +20,8 @@ internal sealed record ListedErasure(string Id, long Mark, long Revision)
     public const int PerCommand = 50;
 
     public static ListedErasure[] ReadAll(ref ByteReader reader) =>
-        ByteReader.Array(ref reader, sizeof(int) + (2 * sizeof(long)), (ref each) => new ListedErasure(each.Text(), each.Int64(), each.Int64()));
+        ByteReader.Array(ref reader, sizeof(int) + (2 * sizeof(long)),
+            (ref each) => new ListedErasure(each.Text(), each.Int64(), each.Int64()));
 
     public static void WriteAll(ByteWriter writer, IReadOnlyCollection<ListedErasure> erasures)
     {

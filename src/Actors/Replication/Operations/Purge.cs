@@ -49,7 +49,7 @@ internal sealed class Purge(IReadOnlyList<NodeId> nodes, TimeSpan timeout, Cance
     public async Task<PurgeResult> RunAsync(PurgeScope scope) =>
         Conclude(scope, await Task.WhenAll(scope.Groups.OrderBy(group => group.Id).Select(RunAsync)).ConfigureAwait(false));
 
-    /// <summary>Lets one node at a time write its files again. After a failure, a further call continues with the nodes that are left.</summary>
+    /// <summary>Lets one node at a time write its files again. A call after a failure continues with the other nodes.</summary>
     /// <inheritdoc cref="RunAsync(PurgeScope)" path="/exception"/>
     public async Task<PurgeResult> RunPacedAsync(PurgeScope scope)
     {
@@ -224,8 +224,8 @@ internal sealed class Purge(IReadOnlyList<NodeId> nodes, TimeSpan timeout, Cance
 
         public bool IsWorking(NodeId node) => Of(node) is { Role: not ReplicaRole.OutOfService, Purge.Failure: "" };
 
-        public bool IsIdleAndUnclean(NodeId node) =>
-            !Members.Contains(node) && Of(node) is { Purge.HasData: false } idle && idle.Labels.GetValueOrDefault(IdleLabel) != IdleAndClean;
+        public bool IsIdleAndUnclean(NodeId node) => !Members.Contains(node)
+            && Of(node) is { Purge.HasData: false } idle && idle.Labels.GetValueOrDefault(IdleLabel) != IdleAndClean;
 
         public ReplicaStatus? Of(NodeId node) => Statuses.FirstOrDefault(status => status.Node == node);
 

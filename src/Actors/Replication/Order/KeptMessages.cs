@@ -4,7 +4,8 @@ using Actors.Wire;
 
 namespace Actors.Replication.Order;
 
-/// <summary>Deletes the messages that an <see cref="OrderMachine"/> keeps. Each failure is an <see cref="OperationFailedException"/>.</summary>
+/// <summary>Deletes the messages that an <see cref="OrderMachine"/> keeps.</summary>
+/// <remarks>Each failure is an <see cref="OperationFailedException"/>.</remarks>
 internal sealed class KeptMessages(IReplicatedGroup group, NodeId self, TimeProvider time)
 {
     /// <summary>True when a message may be from before that time.</summary>
@@ -38,6 +39,7 @@ internal sealed class KeptMessages(IReplicatedGroup group, NodeId self, TimeProv
         }
     }
 
-    private ReadOnlyMemory<byte> PayloadOf(GroupReply reply) =>
-        reply.Outcome is Outcome.Ok ? reply.Payload : throw new OperationFailedException(reply.Outcome, $"group '{group.Id}': {reply.Error}");
+    private ReadOnlyMemory<byte> PayloadOf(GroupReply reply) => reply.Outcome is Outcome.Ok
+        ? reply.Payload
+        : throw new OperationFailedException(reply.Outcome, $"group '{group.Id}': {reply.Error}");
 }

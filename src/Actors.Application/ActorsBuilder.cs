@@ -178,17 +178,22 @@ public sealed class ActorsBuilder
     /// <param name="name">The name of its broadcast group. The nodes and the clients all need this call.</param>
     /// <param name="spec">Null for a uniform total order, with which a listener continues at another node without a gap.</param>
     /// <param name="formerName">After a rename, the name under which the data is stored. The cluster and its tools keep that one.</param>
-    /// <exception cref="ConfigurationException">The type or the name is added twice.</exception>
-    public ActorsBuilder AddTopic<TMessage>(string name, BroadcastSpec? spec = null, string? formerName = null) where TMessage : class
+    /// <param name="retention">How long the topic keeps a message at most, from 1 s on. Null for <c>actors.erase-within</c>.</param>
+    /// <exception cref="ConfigurationException">The type or the name is added twice, or the retention is out of range.</exception>
+    public ActorsBuilder AddTopic<TMessage>(string name, BroadcastSpec? spec = null, string? formerName = null, TimeSpan? retention = null)
+        where TMessage : class
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        if (retention < TimeSpan.FromSeconds(1) || retention > ErasureBound.Longest)
+            throw new ConfigurationException($"the topic '{name}': its retention must be from 1 s to {ErasureBound.Longest.Days} days");
         name = DataNames.Add(NameSet.Topic, name, formerName);
-        var topic = new TopicFeature(name, typeof(TMessage), Topics.Values);
+        var topic = new TopicFeature(name, typeof(TMessage), Topics.Values, retention);
         if (Topics.Values.Any(other => other.Messages == typeof(TMessage)) || !Topics.TryAdd(name, topic))
             throw new ConfigurationException($"the topic '{name}' appears twice: give each topic its own type and its own name");
         Services.Add(ServiceDescriptor.Singleton(all => new Topic<TMessage>(topic, Codec, all.GetRequiredService<WebServerStop>())));
         var chosen = spec ?? new BroadcastSpec(Reliability.UniformReliable, Ordering.Total);
-        NodeSteps.Add((node, _) => node.AddBroadcastDefaults(name, group => group with { AllNodes = true, Spec = chosen }));
+        NodeSteps.Add((node, _) =>
+            node.AddBroadcastDefaults(name, group => group with { AllNodes = true, Spec = chosen, HasRetention = true }));
         return typeof(TMessage).Assembly == typeof(string).Assembly ? this : AddNamedTypes(typeof(TMessage).Assembly);
     }
 

@@ -1,6 +1,7 @@
 using Actors.Calls;
 using Actors.Contracts;
 using Actors.EntityRuntime;
+using Actors.Erasing;
 using Actors.Flow;
 using Actors.Hosting;
 using Actors.Hosting.Http;
@@ -143,13 +144,15 @@ internal static class ApplicationParts
             Recoveries = parts.Recoveries,
             Inboxes = parts.Inboxes,
             Erasures = parts.ErasureRoles,
+            OnErased = parts.Plan.Find<ErasureFeature>()!.OnErased,
             Ids = parts.Plan.Features.OfType<IEntityFeature>().ToDictionary(feature => feature.Type, feature => feature.Ids),
             Indexes = parts.HostedIndexes.ToLookup(index => index.Owner.Name),
             ChecksStates = parts.MessageCheck.IsOnSingleNode || !parts.Plan.Platform.HasSockets,
         });
 
-        public EntityViews EntityViews => parts.Once(_ =>
-            new EntityViews(parts.Declared is { Durable.Count: > 0 } ? parts.Entities : null, parts.Declared, parts.Services));
+        public EntityViews EntityViews => parts.Once(_ => new EntityViews(
+            parts.Declared is { Durable.Count: > 0 } ? parts.Entities : null, parts.Declared, parts.Services,
+            (id, group, stop) => parts.ErasureReport.OfAsync(id, group, stop)));
 
         // A simulated node must not depend on the real heap.
         public Passivator Passivator => parts.Once(() => new Passivator(
@@ -192,6 +195,34 @@ internal static class ApplicationParts
             var index = Array.Find(parts.HostedIndexes, each => each.Layout == layout) ?? throw new ConfigurationException(layout.WhyNotHosted);
             return new(() => parts.IndexAdmin.ReaderOf(index), codec, stopping);
         }
+    // Erasures.
+    extension(HostParts parts)
+    {
+        public ConfirmedPurge ConfirmedPurge =>
+            parts.Once(host => new ConfirmedPurge(host.Node, parts.ErasureSurvey, parts.Declared!.Topics.Values));
+
+        public ErasureWatch ErasureWatch => parts.Once(host =>
+        {
+            var purge = new AutomaticPurge(
+                host.Node, parts.ErasureBound, parts.ErasureSurvey, parts.Declared!.Topics.Values, parts.LogOf<AutomaticPurge>());
+            return new ErasureWatch(host.Node, parts.ErasureBound, parts.ErasureSurvey, purge, parts.ErasureListing);
+        });
+
+        private ErasureBound ErasureBound => ErasureBound.In(parts.System.Settings.Config);
+
+        private ErasureListing ErasureListing => parts.Once(host => new ErasureListing(host.Node, parts.ErasureSurvey));
+
+        private ErasureReport ErasureReport =>
+            parts.Once(host => new ErasureReport(host.Node, parts.ErasureBound, parts.ErasureSurvey, parts.ErasureListing));
+
+        private ErasureSurvey ErasureSurvey => parts.Once(host =>
+        {
+            var plugin = parts.System.Settings.Config.GetString(EntityHost.JournalSetting);
+            var entities = parts.Declared!.Durable.Values;
+            var projections = parts.Plan.Features.OfType<IDeclaresProjection>().ToList();
+            var readModels = new ReadModels(host.Node, plugin, projections, entities, parts.ErasureRoles, parts.ProjectionAdmins);
+            return new ErasureSurvey(host.Node, parts.Journals.DataOf(plugin), entities, readModels);
+        });
     }
 
     // Projections.

@@ -34,8 +34,7 @@ internal static class CommandOverview
         Section.Of("Look into an application", terminal,
         [
             EntityCommand.Create, IndexesCommand.Create, JournalCommand.Create, ProjectionsCommand.Create, StateCommand.Create,
-            BacklogCommand.Create,
-            ContractsCommand.Create,
+            BacklogCommand.Create, ContractsCommand.Create, TopicCommand.Create,
         ]),
         Section.Of("Keys and messages", terminal,
         [

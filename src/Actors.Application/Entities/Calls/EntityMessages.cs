@@ -177,15 +177,16 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         Outcome = 4,
         HasReceipt = 5,
         Fingerprint = 6,
-        StoredBy = 7,
+        StoredBy = Receipts.StoredByField,
         IsTransient = 8,
         CanonicalFingerprint = 9,
         HasAsked = 10,
         IsErased = Receipts.ErasedField,
         Erasure = 12,
         ContextFingerprint = 13,
+        WasAskedByEntity = Receipts.AskedByEntityField,
+        Lineage = 15,
         TakenIndex = 20,
-        Lineage = 14,
     }
 
     public AnswerKind Kind { get; set; }
@@ -213,6 +214,9 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
 
     /// <summary>For a receipt with an alias, the id of the request that has stored it.</summary>
     public RequestId? StoredBy { get; set; }
+
+    /// <summary>True in the receipt of a handler's ask with a token of its own. Only the journal reads it.</summary>
+    public bool WasAskedByEntity { get; set; }
 
     /// <summary>True when a <see cref="AnswerKind.Broken"/> entity may start at the next request.</summary>
     public bool IsTransient { get; set; }
@@ -283,6 +287,8 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
             fields.Text((int)Field.TakenIndex, TakenIndex);
         if (HasAsked)
             fields.Bool((int)Field.HasAsked, HasAsked);
+        if (WasAskedByEntity)
+            fields.Bool((int)Field.WasAskedByEntity, WasAskedByEntity);
         if (IsErased)
             fields.Bool((int)Field.IsErased, IsErased);
         if (Erasure > 0)

@@ -188,6 +188,8 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         _indexer?.OnCommitted(rows, changes.Events.Count > 0);
         IsLoaded = hasState;
         Committed?.Invoke(commit);
+        if (changes.Erases)
+            host.OnErased();
         return true;
     }
 

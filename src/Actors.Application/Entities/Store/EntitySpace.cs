@@ -36,6 +36,9 @@ internal enum EntityRow : byte
     /// <summary>The entity's <see cref="IndexStore.RowList"/>.</summary>
     IndexList = 43,
 
+    /// <summary>When the last erasure began, and when it was complete: see <see cref="ErasureLedger"/>.</summary>
+    ErasureTimes = 45,
+
     /// <summary>This and the next kinds are in the space of the empty id, which all entities share.</summary>
     Expiry = 48,
     Receipt = 49,
@@ -55,6 +58,15 @@ internal enum EntityRow : byte
     IndexMark = 57,
     Claim = 58,
     ClaimReview = 59,
+
+    /// <summary>By its time and its persistence id: an erasure whose data may still be in a file.</summary>
+    OpenErasure = 64,
+
+    /// <summary>By a persistence id: an erasure that the target of the backups does not list yet.</summary>
+    UnlistedErasure = 65,
+
+    /// <summary>How far the search for the erasures of earlier levels has come.</summary>
+    ErasureSearch = 66,
 }
 
 /// <summary>The part of the journal's state with the rows of one entity.</summary>

@@ -1,4 +1,7 @@
-# The release's name is that of the StatefulSet and the Service. Keep your values in a file, and pass it to each upgrade.
+# Keep your values in a file, and pass it to each upgrade.
+
+# The name of the StatefulSet and the Service; by default the release's. Set it in a subchart. It cannot change.
+fullnameOverride: ""
 
 # Required. The image needs the commands 'actors' and 'sleep'. Give each release a tag of its own.
 image: ""
@@ -9,7 +12,7 @@ application: true
 # The cluster grows to this number. It shrinks only if shrinkFrom is its present size, and then deletes the volumes of the last nodes.
 nodes: 3
 shrinkFrom: 0
-# The cluster's name; by default the release's. It cannot change.
+# The cluster's name; by default that of the StatefulSet. It cannot change.
 cluster: ""
 
 # Each node's volume. A StatefulSet cannot change these later: to enlarge the disks, edit their claims.
@@ -24,8 +27,20 @@ resources:
 settings: ""
 env: []                         # as in a container
 envFrom: []
-podAnnotations: {}              # any change restarts the nodes one by one
 serviceAccountAnnotations: {}   # such as the role for S3
+
+# These seven count for all pods. Below frontEnd and rollOut, they count for those pods: maps are merged, and lists replaced.
+podLabels: {}
+podAnnotations: {}              # any change restarts the nodes one by one
+podSecurityContext: {}          # overrides the chart's, which passes the level restricted
+securityContext: {}             # the same for the containers
+priorityClassName: ""
+volumes: []
+volumeMounts: []
+# True leaves the user and fsGroup to the platform, such as OpenShift. Otherwise both are 1654.
+assignedUser: false
+# The job that replaces the pods.
+rollOut: {}
 
 # False lets pods share a machine, for a trial. The loss of that machine can then stop groups.
 onePodPerMachine: true
@@ -44,6 +59,9 @@ backup:
     size: ""                    # makes the claim RELEASE-backups, with ReadWriteMany
     storageClass: ""
     claim: ""                   # or your own claim
+    # NFS and most other shared volumes ignore fsGroup. True lets the job open the volume to all users, in a container that runs as root.
+    # Otherwise give the volume to the nodes' user, or name its group in podSecurityContext.supplementalGroups.
+    makeWritable: false
   # These two count for a restore too.
   endpoint: ""                  # another S3 server than Amazon's
   credentials: ""               # a secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION

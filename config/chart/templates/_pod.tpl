@@ -1,34 +1,36 @@
 {{/* The pod of a node. */}}
 {{- define "actors.pod" -}}
-{{- $name := .Release.Name }}
+{{- $name := include "actors.name" . }}
+{{- $bypass := include "actors.meshBypass" (dict "listens" true) | fromYaml }}
+{{- $own := include "actors.podValues" (dict "root" . "annotations" $bypass) | fromJson }}
 {{- $hasRestoreVolume := eq (include "actors.restoreFrom" .) "/mnt/restore" -}}
 metadata:
-  labels: { app: {{ $name }} }
+  labels:
+    app: {{ quote $name }}
+    {{- with $own.podLabels }}{{ include "actors.texts" . | trim | nindent 4 }}{{ end }}
   annotations:
     # Each pod has its own settings. With a ConfigMap, an old pod that restarts would read those of a bad release.
     actors/settings: |
       {{- include "actors.settings" . | nindent 6 }}
     kubectl.kubernetes.io/default-container: node
-    {{- range $key, $value := .Values.podAnnotations }}
-    {{ quote $key }}: {{ quote $value }}
-    {{- end }}
+    {{- with $own.podAnnotations }}{{ include "actors.texts" . | trim | nindent 4 }}{{ end }}
 spec:
-  serviceAccountName: {{ $name }}
+  serviceAccountName: {{ quote $name }}
   automountServiceAccountToken: false
   terminationGracePeriodSeconds: 60
-  {{- include "actors.podDefaults" . | nindent 2 }}
+  {{- include "actors.podDefaults" (dict "root" . "own" $own) | nindent 2 }}
   {{- if .Values.onePodPerMachine }}
   affinity:
     podAntiAffinity:
       requiredDuringSchedulingIgnoredDuringExecution:
-        - { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: {{ $name }} } } }
+        - { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: {{ quote $name }} } } }
   {{- end }}
   # A strict rule would exclude machines without a zone.
   topologySpreadConstraints:
     - topologyKey: topology.kubernetes.io/zone
       maxSkew: 1
       whenUnsatisfiable: ScheduleAnyway
-      labelSelector: { matchLabels: { app: {{ $name }} } }
+      labelSelector: { matchLabels: { app: {{ quote $name }} } }
   {{- if .Values.zoneFromLabels }}
   initContainers:
     - name: zone
@@ -36,7 +38,7 @@ spec:
       command: [actors, kubernetes, zone, $(MACHINE), /mnt/zone/zone.conf]
       env: [{ name: MACHINE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }]
       {{- include "actors.toolResources" . | nindent 6 }}
-      {{- include "actors.containerSecurity" . | nindent 6 }}
+      securityContext: {{ toJson $own.securityContext }}
       volumeMounts:
         - { name: zone, mountPath: /mnt/zone }
         - { name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
@@ -74,7 +76,7 @@ spec:
       {{- end }}
       ports: [{ containerPort: 4051 }, { containerPort: 4052 }, { containerPort: 8081 }{{ if .Values.application }}, { containerPort: 8080 }{{ end }}]
       resources: {{ toJson .Values.resources }}
-      {{- include "actors.containerSecurity" . | nindent 6 }}
+      securityContext: {{ toJson $own.securityContext }}
       terminationMessagePolicy: FallbackToLogsOnError
       startupProbe:
         { httpGet: { scheme: HTTPS, port: 8081, path: /healthz/live }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 150 }
@@ -100,6 +102,7 @@ spec:
         {{- if $hasRestoreVolume }}
         - { name: restore, mountPath: /mnt/restore, readOnly: true }
         {{- end }}
+        {{- with $own.volumeMounts }}{{ include "actors.items" . | trim | nindent 8 }}{{ end }}
   volumes:
     # The manifests have a volume "config" of another type, which a take-over would merge with this one.
     - name: settings
@@ -130,4 +133,5 @@ spec:
     {{- if $hasRestoreVolume }}
     - { name: restore, persistentVolumeClaim: { claimName: {{ quote .Values.restore.claim }}, readOnly: true } }
     {{- end }}
+    {{- with $own.volumes }}{{ include "actors.items" . | trim | nindent 4 }}{{ end }}
 {{- end }}

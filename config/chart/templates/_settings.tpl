@@ -1,5 +1,5 @@
 {{- define "actors.settings" -}}
-{{- $name := .Release.Name }}
+{{- $name := include "actors.name" . }}
 {{- $backup := .Values.backup }}
 {{- if .Values.zoneFromLabels -}}
 include required(file("/mnt/zone/zone.conf"))

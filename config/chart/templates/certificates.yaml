@@ -1,5 +1,5 @@
 {{- if .Values.certManager }}
-{{- $name := .Release.Name -}}
+{{- $name := include "actors.name" . -}}
 # The authority serves only this cluster, because its certificates give access to all data.
 apiVersion: cert-manager.io/v1
 kind: Issuer
@@ -27,7 +27,7 @@ spec: { ca: { secretName: {{ $name }}-authority } }
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate
-metadata: { name: {{ $name }} }
+metadata: { name: {{ quote $name }} }
 spec:
   secretName: {{ $name }}-tls
   dnsNames:

@@ -1,16 +1,16 @@
 {{- if .Values.monitoring.enabled }}
-{{- $name := .Release.Name -}}
+{{- $name := include "actors.name" . -}}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ $name }}
+  name: {{ quote $name }}
   labels: {{ toJson .Values.monitoring.labels }}
 spec:
-  selector: { matchLabels: { app: {{ $name }} } }       # the Service with all pods, ready or not
+  selector: { matchLabels: { app: {{ quote $name }} } }       # the Service with all pods, ready or not
   endpoints:
     - port: https
       scheme: https
-      tlsConfig: { serverName: {{ $name }}, ca: { secret: { name: {{ $name }}-tls, key: ca.crt } } }
+      tlsConfig: { serverName: {{ quote $name }}, ca: { secret: { name: {{ $name }}-tls, key: ca.crt } } }
       authorization: { credentials: { name: {{ $name }}-tokens, key: metrics } }
       # The alarms take a job for a cluster.
       relabelings: [{ targetLabel: job, replacement: "{{ .Release.Namespace }}/{{ $name }}" }]
@@ -19,7 +19,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ $name }}
+  name: {{ quote $name }}
   labels: {{ toJson .Values.monitoring.labels }}
 spec:
   groups:

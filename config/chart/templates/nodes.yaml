@@ -1,10 +1,10 @@
 {{- include "actors.check" . }}
 {{- include "actors.checkUnchanged" . }}
-{{- $name := .Release.Name -}}
+{{- $name := include "actors.name" . -}}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}
+  name: {{ quote $name }}
   {{- with .Values.serviceAccountAnnotations }}
   annotations: {{ toJson . }}
   {{- end }}
@@ -14,32 +14,32 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-peers
-  labels: { app: {{ $name }} }
+  labels: { app: {{ quote $name }} }
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: { app: {{ $name }} }
+  selector: { app: {{ quote $name }} }
   ports: [{ name: akka, port: 4051 }, { name: https, port: 8081 }]
 ---
 apiVersion: v1
 kind: Service
-metadata: { name: {{ $name }} }
+metadata: { name: {{ quote $name }} }
 spec:
-  selector: { app: {{ $name }} }
+  selector: { app: {{ quote $name }} }
   ports: [{{ if .Values.application }}{ name: http, port: 8080 }, {{ end }}{ name: https, port: 8081 }]
 ---
 # The drain of machines takes one pod at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: { name: {{ $name }} }
+metadata: { name: {{ quote $name }} }
 spec:
   maxUnavailable: 1
-  selector: { matchLabels: { app: {{ $name }} } }
+  selector: { matchLabels: { app: {{ quote $name }} } }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
+  name: {{ quote $name }}
   annotations:
     actors/roll-out: {{ include "actors.job" . }}
     actors/cluster: {{ include "actors.cluster" . | quote }}
@@ -49,7 +49,7 @@ spec:
   updateStrategy: { type: OnDelete }
   podManagementPolicy: Parallel       # the first pod alone would never become ready
   serviceName: {{ $name }}-peers
-  selector: { matchLabels: { app: {{ $name }} } }
+  selector: { matchLabels: { app: {{ quote $name }} } }
   template:
     {{- include "actors.pod" . | nindent 4 }}
   volumeClaimTemplates:
@@ -88,5 +88,5 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata: { name: {{ quote $role }} }
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ quote $role }} }
-subjects: [{ kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote .Release.Namespace }} }]
+subjects: [{ kind: ServiceAccount, name: {{ quote $name }}, namespace: {{ quote .Release.Namespace }} }]
 {{- end }}

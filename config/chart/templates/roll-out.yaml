@@ -1,5 +1,10 @@
-{{- $name := .Release.Name }}
+{{- $name := include "actors.name" . }}
 {{- $account := print $name "-roll-out" }}
+{{- /* With the proxy of a service mesh beside it, the job would never end. */}}
+{{- $labels := dict "sidecar.istio.io/inject" "false" }}
+{{- $annotations := dict "linkerd.io/inject" "disabled" }}
+{{- $kind := mergeOverwrite (dict "podLabels" $labels "podAnnotations" $annotations) (deepCopy (.Values.rollOut | default dict)) }}
+{{- $own := include "actors.podValues" (dict "root" . "kind" $kind "annotations" dict) | fromJson }}
 {{- /* The rights name the pods, with room for a cluster that is larger than its values say. */}}
 {{- $pods := list }}
 {{- $claims := list }}
@@ -25,8 +30,8 @@ rules:
       - {{ $name }}-{{ . }}
       {{- end }}
   - { apiGroups: [""], resources: [configmaps], verbs: [get, patch], resourceNames: [{{ $name }}-cluster] }
-  - { apiGroups: [apps], resources: [statefulsets], verbs: [get], resourceNames: [{{ $name }}] }
-  - { apiGroups: [apps], resources: [statefulsets/scale], verbs: [patch], resourceNames: [{{ $name }}] }
+  - { apiGroups: [apps], resources: [statefulsets], verbs: [get], resourceNames: [{{ quote $name }}] }
+  - { apiGroups: [apps], resources: [statefulsets/scale], verbs: [patch], resourceNames: [{{ quote $name }}] }
   - { apiGroups: [""], resources: [pods], verbs: [delete], resourceNames: {{ toJson $pods }} }
   - { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [delete], resourceNames: {{ slice $claims 3 | toJson }} }
 ---
@@ -45,16 +50,31 @@ metadata:
 spec:
   backoffLimit: 100
   template:
-    metadata: { labels: { app: {{ $account }} } }
+    metadata:
+      labels:
+        app: {{ $account }}
+        {{- with $own.podLabels }}{{ include "actors.texts" . | trim | nindent 8 }}{{ end }}
+      annotations:
+        {{- with $own.podAnnotations }}{{ include "actors.texts" . | trim | nindent 8 }}{{ end }}
     spec:
       serviceAccountName: {{ $account }}
       restartPolicy: OnFailure
       terminationGracePeriodSeconds: 1
-      {{- include "actors.podDefaults" . | nindent 6 }}
+      {{- include "actors.podDefaults" (dict "root" . "own" $own) | nindent 6 }}
+      {{- if .Values.backup.volume.makeWritable }}
+      # Most shared volumes ignore fsGroup. Each file of a backup is still private to the nodes' user.
+      initContainers:
+        - name: make-writable
+          image: {{ quote .Values.image }}
+          command: [chmod, "1777", /mnt/backups]
+          {{- include "actors.toolResources" . | nindent 10 }}
+          securityContext: {{ merge (dict "runAsUser" 0 "runAsNonRoot" false) (omit $own.securityContext "runAsUser" "runAsNonRoot") | toJson }}
+          volumeMounts: [{ name: backups, mountPath: /mnt/backups }]
+      {{- end }}
       containers:
         - name: roll-out
           image: {{ quote .Values.image }}
-          command: [actors, kubernetes, roll-out, {{ $name }}]
+          command: [actors, kubernetes, roll-out, {{ quote $name }}]
           args:
             - --job={{ include "actors.job" . }}
             - --nodes={{ .Values.nodes }}
@@ -74,6 +94,13 @@ spec:
             - --restores
             {{- end }}
           {{- include "actors.toolResources" . | nindent 10 }}
-          {{- include "actors.containerSecurity" . | nindent 10 }}
-          volumeMounts: [{ name: tmp, mountPath: /tmp }]
-      volumes: [{ name: tmp, emptyDir: {} }]
+          securityContext: {{ toJson $own.securityContext }}
+          volumeMounts:
+            - { name: tmp, mountPath: /tmp }
+            {{- with $own.volumeMounts }}{{ include "actors.items" . | trim | nindent 12 }}{{ end }}
+      volumes:
+        - { name: tmp, emptyDir: {} }
+        {{- if .Values.backup.volume.makeWritable }}
+        - { name: backups, persistentVolumeClaim: { claimName: {{ include "actors.backupClaim" . | quote }} } }
+        {{- end }}
+        {{- with $own.volumes }}{{ include "actors.items" . | trim | nindent 8 }}{{ end }}

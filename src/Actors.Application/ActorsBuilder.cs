@@ -32,6 +32,7 @@ public sealed class ActorsBuilder
     {
         IsNewApplication = isNewApplication;
         BufferedTransport = FailureStatuses = isNewApplication;
+        ExactRouteValues = isNewApplication;
         HealthPath = isNewApplication ? "/healthz" : null;
     }
 
@@ -77,6 +78,10 @@ public sealed class ActorsBuilder
 
     /// <summary>A web request that fails in a group or an entity gets a status, and learns whether it may have counted.</summary>
     public bool FailureStatuses { get; set; }
+
+    /// <summary>A web request gets 400 if a route value has <c>%2F</c>, or bytes that are no UTF-8.</summary>
+    /// <remarks>The web server does not decode these, so the ids <c>a/b</c> and <c>a%2Fb</c> would be the same entity.</remarks>
+    public bool ExactRouteValues { get; set; }
 
     /// <summary>The path of the health checks in the web server, unless the application maps it itself. Null for none.</summary>
     /// <remarks>The probes <c>ready</c> and <c>live</c> are below it.</remarks>

@@ -4,6 +4,7 @@ using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Akka.Configuration;
 using Akka.Hosting;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -102,6 +103,8 @@ public static class ActorsHosting
             WebServerStop.AddTo(services);
         if (declared.FailureStatuses)
             FailureStatuses.AddTo(services);
+        if (declared.ExactRouteValues)
+            services.AddSingleton<MatcherPolicy, ExactRouteValues>();
         if (declared.HealthPath is { } path)
             HealthRoute.AddTo(services, path);
         return services.Replace(ServiceDescriptor.Singleton(new AkkaCompletion.Planner(Plan)));

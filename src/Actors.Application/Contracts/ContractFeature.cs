@@ -131,7 +131,7 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
     private void End(string refusal)
     {
         _refusal = refusal;
-        RefusedProcess.End(host, _log, refusal);
+        _parts.Refusal.End(host, _log, refusal);
     }
 
     private HealthCheckResult Check(HostParts parts)

@@ -1,4 +1,5 @@
 using Actors.Hosting;
+using Actors.Hosting.Monitoring;
 using Actors.Persistence.Failover;
 using Actors.Timing;
 using Akka.Event;
@@ -7,7 +8,7 @@ namespace Actors.Persistence.Monitoring;
 
 /// <summary>Follows each eviction from its verdict until the member's shards can start elsewhere. It works only during that time.</summary>
 internal sealed class EvictionTracker(
-    IHostedNode host, RegionQueries regions, IMembers members, Gates gates, IClock clock, ILoggingAdapter log)
+    IHostedNode host, RegionQueries regions, IMembers members, Gates gates, IClock clock, ILoggingAdapter log, EventStream events)
 {
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(40);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
@@ -45,6 +46,7 @@ internal sealed class EvictionTracker(
     {
         var reason = History.Begin(run, name, cause);
         log.Warning("the member {0} is evicted ({1}): its entities and singletons start elsewhere", name, reason);
+        events.Publish(new Eviction(run, name, reason, TimeProvider.System.GetUtcNow(), Seconds: 0, IsOver: false));     // for the dashboard
         host.Node.Jobs.Start($"follow the eviction of {name}", stop => Task.Run(() => FollowAsync(run, stop), stop));
     }
 

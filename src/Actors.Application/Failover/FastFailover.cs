@@ -61,7 +61,7 @@ internal sealed class FastFailover
         _writer = node.SeparateClientOf(journal, "motions", _renewer.Times.Client);
         _accelerator = new GossipAccelerator(system, node.Jobs);
         _evictions = new Evictions(system, _members, _accelerator);
-        _tracker = new EvictionTracker(host, regions, _members, gates, _clock, _log);
+        _tracker = new EvictionTracker(host, regions, _members, gates, _clock, _log, system.EventStream);
         Monitor = new FailoverMonitor(_renewer, _members, gates, _tracker.History, _clock, () => Health.Description);
         var joinPolicy = new JoinPolicy(_renewer, _members, _clock, host.IsNew);
         var joinGuard = new JoinGuard(system, joins, _clock, joinPolicy, _members, limit => node.ClientOf(journal).StatusAsync(limit));

@@ -59,6 +59,7 @@ internal static class HttpApi
             .AddSingleton<BackupEndpoints>()
             .AddSingleton<BroadcastEndpoint>()
             .AddSingleton(provider => RecorderOf(provider.GetRequiredService<NodeInfo>()))
+            .AddSingleton<NodeChecks>()
             .AddSingleton<RecordingEndpoint>()
             .AddSingleton<RecordingExchange>()
             .AddSingleton<ClusterWatch>()

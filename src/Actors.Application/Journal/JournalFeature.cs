@@ -79,7 +79,7 @@ internal sealed class JournalFeature(Func<GroupSettings, GroupSettings>? group, 
         parts.Standby.Start(jobs);
         var lifetime = DependencyResolver.For(parts.System).Resolver.GetService<IHostApplicationLifetime>();
         if (_hasAkkasStore)
-            new RememberedEntityCheck(parts.System, parts.JournalViews, lifetime).Start(jobs);
+            new RememberedEntityCheck(parts.System, parts.JournalViews, lifetime, parts.Refusal).Start(jobs);
     }
 
     private void Start(HostParts parts)

@@ -51,9 +51,11 @@ internal sealed record EvictionEntry(string Member, string Reason, DateTimeOffse
     {
         var length = eviction.Seconds.ToString("0.0", CultureInfo.InvariantCulture);
         var wait = eviction.IsOver ? $"Its entities were away for {length} s." : $"Its entities have been away for {length} s so far.";
-        var line = $"{eviction.Member} was evicted{Why(eviction.Reason)}. {wait}";
+        var line = $"{VerdictOf(eviction)} {wait}";
         return new EvictionEntry(eviction.Member, eviction.Reason, eviction.At, eviction.Seconds, eviction.IsOver, line);
     }
+
+    public static string VerdictOf(Eviction eviction) => $"{eviction.Member} was evicted{Why(eviction.Reason)}.";
 
     private static string Why(string reason) => reason switch
     {

@@ -8,7 +8,8 @@ using static Actors.Wire.AkkaInternals;
 namespace Actors.Persistence.Members;
 
 /// <summary>Ends a process whose sharding would look for remembered entities in Akka's default store, while a journal has them.</summary>
-internal sealed class RememberedEntityCheck(ActorSystem system, JournalViews journals, IHostApplicationLifetime? host)
+internal sealed class RememberedEntityCheck(
+    ActorSystem system, JournalViews journals, IHostApplicationLifetime? host, RefusedProcess process)
 {
     private const string Store = "akka.cluster.sharding.remember-entities-store";
 
@@ -27,7 +28,7 @@ internal sealed class RememberedEntityCheck(ActorSystem system, JournalViews jou
         {
             if (await IsInUnusedJournalAsync(name, stop).ConfigureAwait(false))
             {
-                RefusedProcess.End(host, system.Log, $"the journal has remembered entities of '{name}', which sharding would not start: "
+                process.End(host, system.Log, $"the journal has remembered entities of '{name}', which sharding would not start: "
                     + $"set {Store} = eventsourced, or ddata to forget them");
             }
 

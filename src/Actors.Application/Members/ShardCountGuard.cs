@@ -12,7 +12,8 @@ namespace Actors.Persistence.Members;
 /// <summary>Carries the <see cref="ShardCountPolicy"/> out: it holds the regions, and then resumes them or ends the process.</summary>
 /// <param name="shards">The numbers of shards, by the names of the regions.</param>
 internal sealed class ShardCountGuard(
-    ActorSystem system, IReadOnlyDictionary<string, int> shards, IClock clock, ContractGate? gate, IHostApplicationLifetime? host)
+    ActorSystem system, IReadOnlyDictionary<string, int> shards, IClock clock, ContractGate? gate, IHostApplicationLifetime? host,
+    RefusedProcess process)
 {
     private static readonly TimeSpan HeldInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan AdmittedInterval = TimeSpan.FromSeconds(1);
@@ -84,6 +85,6 @@ internal sealed class ShardCountGuard(
     {
         _refusal = refusal;
         cluster.Leave(cluster.SelfAddress);
-        RefusedProcess.End(host, Logging.GetLogger(cluster.System, typeof(ShardCountGuard)), refusal);
+        process.End(host, Logging.GetLogger(cluster.System, typeof(ShardCountGuard)), refusal);
     }
 }

@@ -82,7 +82,8 @@ internal static class ApplicationParts
 
         /// <summary>Null in a program without entities.</summary>
         public ShardCountGuard? ShardGuard => parts.Plan.Find<MemberFeature>() is { Shards.Count: > 0 } feature
-            ? parts.Once(() => new ShardCountGuard(parts.System, feature.Shards, parts.Clock, parts.Plan.ContractGate, feature.Lifetime))
+            ? parts.Once(() => new ShardCountGuard(
+                parts.System, feature.Shards, parts.Clock, parts.Plan.ContractGate, feature.Lifetime, parts.Refusal))
             : null;
 
         public RegionHolds RegionHolds => parts.Once(() => new RegionHolds(parts.System.ActorPipelineResolver));
@@ -103,7 +104,8 @@ internal static class ApplicationParts
         public AskRepeater Repeater => parts.Once(() =>
             new AskRepeater(TimeProvider.System, parts.IsMember ? AskRepeater.RemovalsOf(Cluster.Get(parts.System)) : () => false));
 
-        public CallTable Calls => parts.Once(() => new CallTable(parts.System.Provider, parts.Repeater, parts.End.Ended));
+        public CallTable Calls => parts.Once(
+            () => new CallTable(parts.System.Provider, parts.Repeater, parts.Refusal, parts.System.EventStream, parts.End.Ended));
 
         public MessageCheck MessageCheck =>
             parts.Once(() => new MessageCheck(parts.System, isOnSingleNode: parts.Plan.Kind is NodeKind.Development or NodeKind.Test));

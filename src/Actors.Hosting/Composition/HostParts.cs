@@ -28,6 +28,8 @@ internal sealed class HostParts(ExtendedActorSystem system) : IExtension
 
     public SystemEnd End => Once(() => new SystemEnd(system));
 
+    public RefusedProcess Refusal => Once(() => new RefusedProcess(Plan.ContractGate));
+
     public SharedPort SharedPort => Once(() => new SharedPort());
 
     public GatewayPort GatewayPort => Once(() => new GatewayPort());

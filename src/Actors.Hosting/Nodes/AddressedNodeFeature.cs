@@ -73,10 +73,16 @@ internal sealed class AddressedNodeFeature(NodeSettings settings, bool formsClus
             ? services.GetService<NodeRestart>()
             : RestartByExit(services.GetService<IHostApplicationLifetime>());
         var host = parts.Disk;
-        host.Refusal.ContinueWith(why => restart.Refuse(why.Result), TaskScheduler.Default);
+        host.Refusal.ContinueWith(why => Refuse(why.Result), TaskScheduler.Default);
         if (!formsCluster || !Cluster.Get(system).Settings.SeedNodes.IsEmpty)
             return;
         var join = LocalProps.Create(() => new ClusterJoin(host, parts.Plan.ContractGate, parts.Lifecycle, restart.Request));
         system.ActorOf(join, ClusterJoin.Name);
+
+        void Refuse(string why)
+        {
+            parts.Refusal.Note(why);
+            restart.Refuse(why);
+        }
     }
 }

@@ -19,13 +19,17 @@ internal static class ProgressView
                 continue;
             await (terminal.IsInteractive
                 ? ShowStepAsync(terminal, work, progress, now)
-                : terminal.Error.WriteLineAsync($"{TextOf(now)}, {BackupLines.Duration(now.SecondsLeft)} left"));
+                : terminal.Error.WriteLineAsync(LineOf(now)));
         }
 
         return await work;
     }
 
-    private static string TextOf(RunProgress now) => $"{now.Step}: {Size(now.Bytes)} of {Size(now.TotalBytes)}";
+    private static string LineOf(RunProgress now) =>
+        now.Bytes < now.TotalBytes ? $"{TextOf(now)}, {BackupLines.Duration(now.SecondsLeft)} left" : TextOf(now);
+
+    private static string TextOf(RunProgress now) =>
+        now.Bytes < now.TotalBytes ? $"{now.Step}: {Size(now.Bytes)} of {Size(now.TotalBytes)}" : $"{now.Step}: {Size(now.Bytes)}";
 
     private static Task ShowStepAsync(Terminal terminal, Task work, LatestProgress progress, RunProgress shown)
     {
@@ -39,7 +43,10 @@ internal static class ProgressView
                 shown = now;
             if (work.IsCompleted)
                 await work;
-            shown = shown with { Bytes = shown.TotalBytes };
+
+            // An estimate must not stay on the screen as the size.
+            var bytes = progress.Value is { } last && last.Step == shown.Step ? last.Bytes : shown.TotalBytes;
+            shown = shown with { Bytes = bytes, TotalBytes = bytes };
         }
     }
 }

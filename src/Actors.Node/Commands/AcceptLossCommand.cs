@@ -36,6 +36,8 @@ internal static class AcceptLossCommand
             using var input = context.Parsed.GetValue(yes) ? null : new StreamReader(terminal.Input, Encoding.UTF8);
             var wanted = context.Parsed.GetValue(from) is { } node ? $"?from={Uri.EscapeDataString(node)}" : "";
             var file = context.Parsed.GetValue(save);
+            if (context.Client.Nodes.Count > 1)
+                await MajoritySearch.StatusAsync(context.Client);       // a node that is cut off would give up nodes that serve
             if (context.Parsed.GetValue(all))
             {
                 if (file is not null)

@@ -128,6 +128,9 @@ internal sealed class NodeClient : IDisposable
         }
     }
 
+    /// <summary>The next request asks this one of the <see cref="Nodes"/> first.</summary>
+    public void Prefer(Uri node) => _preferred = _nodes.ToList().IndexOf(node);
+
     /// <summary>The next request asks <see cref="Preferred"/> last.</summary>
     public void PreferNext() => _preferred = (_preferred + 1) % _nodes.Count;
 

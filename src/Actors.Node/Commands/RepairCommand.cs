@@ -86,7 +86,7 @@ internal static class RepairCommand
         for (var clock = Stopwatch.StartNew(); Headless(status, node.Name) is { } headless; status = await client.StatusAsync())
         {
             if (clock.Elapsed > ViewPatience)
-                throw new CommandException(ExitCode.Negative, $"group '{headless.Name}' has had no other primary or head for {ViewPatience.TotalSeconds} s: the data of {node.Name} may be needed; see 'actors accept-loss --help'");
+                throw new CommandException(ExitCode.Negative, $"group '{headless.Name}' has had no other primary or head for {ViewPatience.TotalSeconds} s: the data of {node.Name} may be needed; see 'actors status'");
             await Task.Delay(100);
         }
 

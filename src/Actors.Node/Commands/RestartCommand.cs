@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using Actors.Hosting.Http;
+using Actors.Node.Up;
 
 namespace Actors.Node.Commands;
 
@@ -14,7 +15,7 @@ internal static class RestartCommand
         var node = new Argument<string?>("NODE") { Description = "The name of the node, such as n2", Arity = ArgumentArity.ZeroOrOne };
         var rolling = new Option<bool>("--rolling") { Description = "Restarts all nodes, one after the other. Nodes with a primary role come last" };
         var at = UpNodeCommand.AtOption();
-        var command = new Command("restart", "Restarts nodes while the cluster continues to work. Each node first hands its primary roles over. The command ends when the nodes are members again") { node, rolling, at };
+        var command = new Command("restart", "Restarts nodes while the cluster continues to work. Each node first hands its primary roles over. The command ends when the nodes are members again. Under 'up --project', it builds first") { node, rolling, at };
         command.SetAction(async parsed =>
         {
             var name = parsed.GetValue(node);
@@ -36,13 +37,15 @@ internal static class RestartCommand
         if (FullMembership.Missing(before, except: nodes.Count == 1 ? nodes[0].Name : null) is { } missing)
             throw new CommandException(ExitCode.Negative, $"{missing}; restart when all nodes are members, because too few may be left during the restart");
 
+        var assembly = run is { Project: { } project, Builds: { } builds } ? await Application.BuildAgainAsync(project, builds) : "";
+
         // Nodes with a primary role come last, so that each role moves only once.
         var left = new Queue<RunNode>(nodes.OrderBy(node => before.Groups.Any(group => group.Primary == node.Name)));
         while (left.TryDequeue(out var node))
         {
             var clock = Stopwatch.StartNew();
             await StopCommand.StopAsync(file, node.Name);
-            var now = await StartCommand.StartAsync(file, node.Name);
+            var now = await StartCommand.StartAsync(file, node.Name, assembly);
             if (await FullMembership.UntilWholeAsync(client, node.Name) is { } trouble)
             {
                 var rest = left.Count == 0 ? "" : $"; not restarted: {string.Join(", ", left.Select(n => n.Name))}";

@@ -17,7 +17,8 @@ internal static class StatusCommand
         return ClientCommand.Create(terminal, "status", "Prints the nodes and groups of the cluster", [json], async context =>
         {
             var isForOne = context.Parsed.GetResult("--group") is OptionResult { Implicit: false };
-            var answer = await context.ReadAsync(isForOne ? $"/v1/status?group={Uri.EscapeDataString(context.Group)}" : "/v1/status");
+            var path = isForOne ? $"/v1/status?group={Uri.EscapeDataString(context.Group)}" : "/v1/status";
+            var answer = await MajoritySearch.StatusAsync(context.Client, path);
             if (context.Parsed.GetValue(json))
             {
                 await terminal.Text.WriteLineAsync(answer.Text);
@@ -82,11 +83,13 @@ internal static class StatusCommand
 
     private static IEnumerable<string> Verdict(StatusDocument status)
     {
+        if (status.Minority is { } minority)
+            yield return minority.Line;
         if (status.Weakest is (var group, >= 0 and var failures))
             yield return $"the weakest group, {group}, survives {failures} more {(failures == 1 ? "failure" : "failures")}";
         foreach (var trouble in status.Stuck ?? [])
             yield return trouble.Line;
-        if (status.Stuck?.Count(trouble => trouble is { Kind: "no-quorum" or "lost", HasAllWrites: false }) > 1)
+        if (status.Minority is null && status.Stuck?.Count(trouble => trouble is { Kind: "no-quorum" or "lost", HasAllWrites: false }) > 1)
             yield return "'actors accept-loss --all' takes these groups in the right order";
         foreach (var retired in status.Retired ?? [])
             yield return $"{retired.Line} ({Sizes.Size(retired.Bytes)} of data)";

@@ -93,7 +93,7 @@ internal sealed class Cluster : IAsyncDisposable
 
             if (File.Exists(start))
             {
-                process.Start();
+                process.Start(NewProgramOf(process.Node, SharedFile.Read(start)));
                 SharedFile.Delete(start);
             }
         }
@@ -119,6 +119,9 @@ internal sealed class Cluster : IAsyncDisposable
     }
 
     private NodeProcess ProcessOf(PlannedNode node) => new(node, Publish, _plan.Application?.StartOf(node));
+
+    private ProcessStartInfo? NewProgramOf(PlannedNode node, string assembly) =>
+        assembly.Length > 0 && _plan.Application is { } application ? (application with { Assembly = assembly }).StartOf(node) : null;
 
     private void PlanNext() => _next = _plan.Application is null ? null : ProcessOf(_plan.ApplicationNode(Processes.Count));
 
@@ -161,6 +164,8 @@ internal sealed class Cluster : IAsyncDisposable
         await StopAsync(TimeSpan.Zero);
         lock (_publishing)
             TryPublish(() => SharedFile.Delete(_runFile));
+        if (_plan.Application?.Builds is { } builds && Directory.Exists(builds))
+            TryPublish(() => SharedFile.DeleteFolder(builds));
         foreach (var process in All)
             process.Dispose();
         _http.Dispose();
@@ -174,7 +179,7 @@ internal sealed class Cluster : IAsyncDisposable
 
     private ClusterRun Run() =>
         new(Environment.ProcessId, _started, [.. Processes.Select(process => process.State)], _plan.TlsFolder, Origin)
-        { Next = _next?.State };
+        { Next = _next?.State, Project = _plan.Application?.Project, Builds = _plan.Application?.Builds };
 
     /// <summary>Writes to the run folder. Returns why that failed, or null. The nodes run without it, but other commands cannot find the cluster.</summary>
     private static string? TryPublish(Action write)

@@ -33,7 +33,12 @@ internal sealed class NodeProcess(PlannedNode node, Action changed, ProcessStart
         get
         {
             lock (_lock)
-                return new RunNode(node.Name, _process?.Id ?? 0, node.Url, Ended, node.Folder, node.WebUrl);
+            {
+                return new RunNode(node.Name, _process?.Id ?? 0, node.Url, Ended, node.Folder, node.WebUrl)
+                {
+                    LastError = _process is null ? LastError : null,
+                };
+            }
         }
     }
 
@@ -57,13 +62,15 @@ internal sealed class NodeProcess(PlannedNode node, Action changed, ProcessStart
     public int ExitCode { get; private set; }
 
     /// <summary>Starts the process, unless it is running.</summary>
-    public void Start()
+    /// <param name="newProgram">Replaces the program, also for later starts.</param>
+    public void Start(ProcessStartInfo? newProgram = null)
     {
         lock (_lock)
         {
             if (_process is not null)
                 return;
             LastError = null;
+            program = newProgram ?? program;
             _exited = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             _log = new StreamWriter(new FileStream(node.LogFile, FileMode.Append, FileAccess.Write, FileShare.Read)) { AutoFlush = true };
             var start = program ?? Self.With("node", "--supervised", "--config", node.ConfigFile);

@@ -59,7 +59,7 @@ public sealed record BackupSummary(string Id, string ClusterId, DateTimeOffset T
 /// <summary>How far a step has come.</summary>
 /// <param name="Step">"saving", "checking" or "restoring".</param>
 /// <param name="Bytes">The keys and values that are done.</param>
-/// <param name="TotalBytes">All of them. While saving, it is an estimate.</param>
+/// <param name="TotalBytes">All of them. While saving, it is an estimate, or the bytes so far if the state is too small for one.</param>
 /// <param name="TimeLeft">For this step, at its pace so far.</param>
 public sealed record BackupProgress(string Step, long Bytes, long TotalBytes, TimeSpan TimeLeft);
 

@@ -1,3 +1,5 @@
+using Actors.Membership;
+
 namespace Actors.Replication;
 
 /// <summary>The settings of a node's client of a group.</summary>
@@ -20,6 +22,9 @@ public sealed record ClientSettings
 
     /// <summary>Limits the growing time after which a request is sent again; null for the usual limit.</summary>
     internal Func<TimeSpan>? MaxRetransmit { get; init; }
+
+    /// <inheritdoc cref="IRoot.WhyLacking"/>
+    internal Func<GroupId, string?>? WhyLacking { get; init; }
 
     /// <summary>The bytes for the calls of all clients of a node; null for no limit.</summary>
     internal RequestBudget.Part? Budget { get; init; }

@@ -17,6 +17,9 @@ internal sealed class ContractGate
 
     public bool IsOpen => _opened.Task.IsCompleted;
 
+    /// <summary>Why the gate will never open; usually null. Requests that wait for it then fail with this line.</summary>
+    public string? Refusal { get; set; }
+
     public Task Opened => _opened.Task;
 
     /// <summary>Set before the gate opens. Null in a process without a history of releases.</summary>

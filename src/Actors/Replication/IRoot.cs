@@ -33,6 +33,9 @@ internal interface IRoot
     /// <summary>The reason why this node must not run a replica of a group; usually null.</summary>
     string? WhyBarred(GroupId group);
 
+    /// <summary>Says that a group waits for nodes whose program lacks it; usually null.</summary>
+    string? WhyLacking(GroupId group);
+
     /// <summary>The reason why a group must refuse commands and queries, because a restore comes first; usually null.</summary>
     string? WhyClosed(GroupId group);
 

@@ -20,6 +20,8 @@ internal sealed record MachineNames(string Name, IReadOnlyList<string> Aliases)
     /// <summary>The class of a state machine. For a shard, it is that of the keyspace's state machine.</summary>
     public static Type TypeOf(IStateMachine machine) => (machine is IShardMachine shard ? shard.Inner : machine).GetType();
 
+    public static bool IsOfLibrary(IStateMachine machine) => TypeOf(machine).Assembly.GetName().Name is "Actors" or "Actors.Application";
+
     public static MachineNames Of(IStateMachine machine) => Of(TypeOf(machine));
 
     public static MachineNames Of(Type type) => type.GetCustomAttribute<StateMachineNameAttribute>() is { } declared

@@ -258,8 +258,26 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
 
     private Task<GroupReply> SendNowAsync(Routes routes, byte[] place, TimeSpan? left, Func<IReplicatedGroup, TimeSpan?, Task<GroupReply>> send)
         => order.RegionOf(place) is { Length: > 0 } region && !routes.Map.Accepts(place, region)
-            ? Task.FromResult(WithoutShard(region, routes.Map))
+            ? WithoutShardAsync(region, routes.Map)
             : send(routes.Of(place), left);
+
+    // This node may not have heard yet that the region is open again.
+    private async Task<GroupReply> WithoutShardAsync(string region, ShardMap map)
+    {
+        var refusal = WithoutShard(region, map);
+        if (Table is null || !map.IsClosed(region))
+            return refusal;
+        try
+        {
+            var present = await Table.ReadAsync().ConfigureAwait(false);
+            var line = $"region {region} has just been opened, and has no shard of keyspace '{Name}' yet";
+            return present.IsClosed(region) ? refusal : refusal with { Outcome = Outcome.Unavailable, Error = line };
+        }
+        catch (OperationFailedException)
+        {
+            return refusal;
+        }
+    }
 
     private GroupReply WithoutShard(string region, ShardMap map)
     {

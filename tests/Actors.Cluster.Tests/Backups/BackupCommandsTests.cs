@@ -261,7 +261,7 @@ public sealed class BackupCommandsTests(ITestOutputHelper output) : IDisposable
             _scratch.File($"{_random.Next()}.log"), _scratch.Path);
         command.Start();
         await RealCluster.UntilAsync("a line of the command", () => command.Log.Contains('\n'));
-        Assert.Matches(@"^saving: \S+ .B of \S+ .B, \d+ \w+ left", command.Log);
+        Assert.Matches(@"^saving: \S+ .B\n", command.Log);      // the state is too small for an estimate
         return command;
     }
 

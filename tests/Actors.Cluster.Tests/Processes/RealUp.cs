@@ -76,6 +76,9 @@ internal sealed partial class RealUp : IDisposable
 
     public string Log => _process.Log;
 
+    /// <summary>Call it before the start.</summary>
+    public void AddOptions(params string[] options) => _process.CommandLine = [.. _process.CommandLine, .. options];
+
     /// <summary>Starts it and waits until it says that the cluster is ready.</summary>
     public async Task StartAsync()
     {

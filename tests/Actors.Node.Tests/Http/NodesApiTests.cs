@@ -76,7 +76,10 @@ public sealed class NodesApiTests
         await RunAsync(n1, "put a 1");
         await Task.WhenAll(n2.StopAsync(), n3.StopAsync());
 
-        Assert.Contains("group actors.cluster has no quorum: bring back n2, n3;", await RunAsync(n1, "status"));
+        var status = await RunAsync(n1, "status");
+        Assert.Contains("this is only the view of n1, which reaches 1 of 3 nodes", status);
+        Assert.Contains("group actors.cluster has no quorum: bring back n2, n3\n", status);
+        Assert.DoesNotContain("accept-loss", status);
         Assert.Contains("nothing was done", await RunAsync(n1, "accept-loss --all", exitCode: 2));
         Assert.Matches("(?s)'actors.cluster' continues.*'default' continues.*--dead", await RunAsync(n1, "accept-loss --all --yes"));
         Assert.Equal("1", await WebNode.RunAsync("get", "a", "--at", n1.Url));

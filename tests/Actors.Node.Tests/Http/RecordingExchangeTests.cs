@@ -13,7 +13,7 @@ public sealed class RecordingExchangeTests
             .Select(second => new Hosting.Http.Recording.Sample(
                 second, [.. new int[LatencyCounts.Steps].Select(_ => random.Next(1 << 24))], 0, 0, 0));
 
-        var packed = RecordingExchange.Pack(new NodeRecording([.. samples], [], null));
+        var packed = RecordingExchange.Pack(new NodeRecording([.. samples], Trial: null));
 
         Assert.InRange(packed.Length, 40_000, 100_000);
         Assert.Equal(SampleFile.Seconds, RecordingExchange.Unpack(packed)!.Samples[^1].Second);

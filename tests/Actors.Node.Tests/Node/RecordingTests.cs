@@ -4,7 +4,7 @@ using Actors.Replication;
 
 namespace Actors.Tests.NodeTests;
 
-/// <summary>What a node records, and how the recordings of several nodes become one time line and a story.</summary>
+/// <summary>What a node records, and how the recordings of several nodes become one time line.</summary>
 public sealed class RecordingTests : IDisposable
 {
     private const long Now = 1_800_000_000;
@@ -90,63 +90,6 @@ public sealed class RecordingTests : IDisposable
     }
 
     [Fact]
-    public void A_failover_is_told_with_the_node_that_led_before_and_the_time_without_a_leader()
-    {
-        // n1 was killed, and its own recording of the roles with it.
-        var story = Story.Of([
-            ("n2", Role(1, "backup", 4, "n1", "n1 n2 n3")), ("n3", Role(2, "backup", 4, "n1", "n1 n2 n3")),
-            ("n2", Role(5_000, "candidate", 5, "", "n1 n2 n3", silence: 240)), ("n2", Role(5_010, "primary", 5, "n2", "n1 n2 n3", silence: 260)), ("n3", Role(5_020, "backup", 5, "n2", "n1 n2 n3")),
-            ("n2", Role(6_000, "primary", 5, "n2", "n2 n3")), ("n2", Role(20_000, "primary", 5, "n2", "n1 n2 n3"))]);
-        Assert.Equal(
-            ["n2 became the primary of stock in place of n1, which had been silent for 0.26 s. Writes waited up to that long.", "n1 was left out of stock.", "n1 is a member of stock."],
-            story.Select(each => each.Text));
-        Assert.Equal([(5_010L, "leader", "n2"), (6_000, "left", "n1"), (20_000, "joined", "n1")], story.Select(each => (each.At, each.Kind, each.Node)));
-    }
-
-    [Fact]
-    public void Groups_that_change_together_share_an_event()
-    {
-        var story = Story.Of(Enumerable.Range(0, 300).SelectMany(i => new[]
-        {
-            ("n2", Role(i, "backup", 4, "n1", "n1 n2", $"g{i}")), ("n2", Role(5_000 + i, "primary", 5, "n2", "n1 n2", $"g{i}", silence: i == 7 ? 250 : 4_000)),
-        }));
-        Assert.Equal("n2 became the primary of 300 groups in place of n1, which had been silent for 0.25 s. Writes waited up to that long.", Assert.Single(story).Text);
-    }
-
-    [Fact]
-    public void A_failover_names_a_killed_primary_that_only_its_backups_have_recorded()
-    {
-        var story = Story.Of(
-        [
-            ("n3", Role(1_000, "primary", 2, "n3", "n1 n2 n3", silence: -1)),
-            ("n2", Role(5_000, "backup", 3, "n1", "n1 n2 n3", silence: -1)),
-            ("n2", Role(9_000, "primary", 4, "n2", "n1 n2 n3", silence: -1)),
-        ]);
-        Assert.Equal("n2 became the primary of stock in place of n1.", story[^1].Text);
-    }
-
-    [Fact, Gate]
-    public void A_hand_over_is_not_told_as_a_silence()
-    {
-        var (group, moments) = (new GroupId("handed-over"), new List<(string, Moment)>());
-        Standing.Changed += Record;
-        using var run = new ReplicationTests.Story(3, settings => settings with { Id = group }).Begin();
-        var (first, second) = (run.Primary, run.Backup);
-
-        Assert.Equal("", run.Transfer(first, second));
-        run.Repeatedly(() => run.Primary == second);
-
-        Standing.Changed -= Record;
-        Assert.Equal($"{second} became the primary of {group}, because {first} handed over.", Story.Of(moments)[^1].Text);
-
-        void Record(Standing standing)
-        {
-            if (standing.Group == group)        // other tests have replicas too
-                moments.Add((standing.Node.Value, Moment.Of(standing, at: moments.Count, silence: 40)));
-        }
-    }
-
-    [Fact]
     public void The_recording_continues_after_a_clock_that_was_ahead_is_set_right()
     {
         var (clock, history) = (new TickingClock(), new NodeHistory());
@@ -156,7 +99,7 @@ public sealed class RecordingTests : IDisposable
         {
             clock.Second = second;
             clock.Tick(null);
-            history.Add(new NodeRecording(SampleFile.Read(File, history.Last, second), [], null), Now);
+            history.Add(new NodeRecording(SampleFile.Read(File, history.Last, second), Trial: null), Now);
         }
 
         Assert.Equal([Now - 2, Now], history.Samples.Select(sample => sample.Second));
@@ -192,22 +135,12 @@ public sealed class RecordingTests : IDisposable
         Assert.Equal(1, Assert.Single(SampleFile.Read(File, 0, Now)).Latencies[LatencyCounts.StepOf(duration.TotalSeconds)]);
     }
 
-    [Fact]
-    public void A_chain_that_loses_its_middle_is_told()
-    {
-        var story = Story.Of([("n1", Role(1, "head", 1, "n1", "n1 n2 n3")), ("n3", Role(1, "tail", 1, "n1", "n1 n2 n3")), ("n1", Role(9_000, "sealed", 2, "n1", "n1 n3")), ("n1", Role(9_001, "head", 2, "n1", "n1 n3"))]);
-        Assert.Equal(["n1 became the head of stock.", "n2 was left out of stock."], story.Select(each => each.Text));
-    }
-
     private static Actors.Hosting.Http.Recording.Sample Of(long second, int writes, int step = 12)
     {
         var latencies = new int[LatencyCounts.Steps];
         latencies[step] = writes;
         return new Actors.Hosting.Http.Recording.Sample(second, latencies, Lag: 7, Elections: 1, Kicks: 2);
     }
-
-    private static Moment Role(long at, string role, long epoch, string leader, string members, string group = "stock", int silence = -1) =>
-        new(at, group, role, epoch, leader, members.Split(' '), silence);
 
     /// <summary>The test sets the time, and calls the timer.</summary>
     private sealed class TickingClock : TimeProvider

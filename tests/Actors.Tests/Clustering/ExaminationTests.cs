@@ -50,6 +50,25 @@ public sealed class ExaminationTests
     }
 
     [Fact]
+    public void Only_a_node_that_reaches_most_nodes_advises_a_loss()
+    {
+        using var cluster = new SimCluster(1, SimSettings.Of(5).WithMembers("stock", [.. SimSettings.Names(5).Skip(2)])).Begin();
+        cluster["n4"].Stop();
+        cluster["n5"].Stop();
+        cluster.Wait(10);
+        Assert.Null(Examine(cluster).Minority);
+        Assert.EndsWith("actors accept-loss --group stock", Examine(cluster).Troubles.Single(each => each.Group.Value == "stock").Line);
+
+        cluster["n2"].Stop();
+        cluster.Wait(10);
+
+        var report = Examine(cluster);
+        Assert.StartsWith("this is only the view of n1, which reaches 2 of 5 nodes", report.Minority!.Line);
+        Assert.Contains(report.Troubles, trouble => trouble.Kind is TroubleKind.NoQuorum);
+        Assert.DoesNotContain(report.Troubles, trouble => trouble.Line.Contains("accept-loss", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void A_learner_does_not_count_for_the_member_whose_name_it_has()
     {
         using var cluster = new SimCluster(1, SimSettings.Of(3).WithMembers("stock", SimSettings.Names(2))).Begin();
@@ -86,8 +105,7 @@ public sealed class ExaminationTests
         cluster.Wait(10);
 
         Assert.Equal(
-            "the hand-over from orders.s2 to orders.s1 waits: group actors.keyspaces has no quorum: bring back n2, n3; "
-            + "if that is impossible: actors accept-loss --group actors.keyspaces",
+            "the hand-over from orders.s2 to orders.s1 waits: group actors.keyspaces has no quorum: bring back n2, n3",
             Examine(cluster).Troubles.Single(trouble => trouble.Kind is TroubleKind.HandOver).Line);
     }
 

@@ -213,6 +213,26 @@ public sealed class RetiredGroupStoryTests : BackupStory
         Assert.Equal("second", Get("old"));
     }
 
+    [Fact, Gate]
+    public void A_call_of_a_group_that_most_programs_lack_says_that_it_waits_for_a_release()
+    {
+        BeginWith("group");
+
+        Release(Without, "n1", "n3");
+
+        Assert.Equal("group old waits for nodes with a release that has it: the program of n1, n3 lacks it", Get("old"));
+    }
+
+    [Fact, Gate]
+    public void A_call_of_a_new_group_says_that_it_waits_for_more_nodes_with_its_release()
+    {
+        BeginWith("group");
+
+        Release(With("group").WithCopies("new"), "n2");
+
+        Assert.Matches("^group new .*waits for .*nodes with a release that has it", Get("new"));
+    }
+
     [Fact]
     public void A_deleted_keyspace_can_be_created_again_but_not_declared()
     {

@@ -217,6 +217,9 @@ public sealed class RegionStoryTests : IDisposable
         Assert.StartsWith("eu is the last region of keyspace 'users'", Refusal(Admin.CloseRegionAsync("eu")));
         AwaitCleanStatus();
         _cluster.Await(Admin.OpenRegionAsync(region));
+        var early = _cluster.Running.Select(member => new KeyValueClient(member.Node.Replication.FindKeyspace("users")!.Keys))
+            .Select(keys => keys.TryPutAsync($"{region}/bob", "early")).ToList();
+        Assert.All(early, put => Assert.Equal(Outcome.Unavailable, _cluster.Await(put).Outcome));
         AwaitWrite($"{region}/bob");
         Assert.True(_cluster.Await(new KeyValueClient(Users.Keys).TryGetAsync("eu/ann")).Found);
     }

@@ -6,6 +6,18 @@ namespace Actors.Tests.TypedTests;
 
 public sealed class MachineWatchdogTests
 {
+    [Fact]
+    public void A_slow_call_of_the_librarys_own_state_machine_blames_the_node_and_not_the_code()
+    {
+        var watchdog = new MachineWatchdog();
+        watchdog.Calls.IsOfLibrary = MachineNames.IsOfLibrary(new Actors.Replication.KeyValue.KeyValueMachine());
+        watchdog.Calls.Begin(CallKind.Command, index: 7);
+
+        var faults = Enumerable.Range(0, MachineWatchdog.TicksOfHang + 1).Select(_ => watchdog.Tick()).OfType<MachineFault>().ToList();
+
+        Assert.Equal("the command at index 7 takes over 5 s: check the node's processor time, memory and disk", Assert.Single(faults).Line);
+    }
+
     [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup, false)]
     [InlineData(Protocol.PrimaryBackup, true)]

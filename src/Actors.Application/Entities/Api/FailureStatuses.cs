@@ -19,6 +19,8 @@ namespace Actors;
 internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<FailureStatuses> log)
     : IExceptionHandler, IDeveloperPageExceptionFilter, IStartupFilter
 {
+    private readonly RefusalLog _refusals = new(log, TimeProvider.System);
+
     public static void AddTo(IServiceCollection services) => services
         .AddProblemDetails()
         .AddExceptionHandler<FailureStatuses>()
@@ -39,9 +41,10 @@ internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<F
 
         if (StatusOf(exception) is not { } status)
             return false;
-        var level = status is Status500InternalServerError ? LogLevel.Error : LogLevel.Warning;
-        if (log.IsEnabled(level))
-            log.Log(level, "a request gets the status {Status}: {Reason}", status, TextOf(exception));
+        if (status is Status500InternalServerError)
+            log.LogError("a request gets the status {Status}: {Reason}", status, TextOf(exception));
+        else
+            _refusals.Add(status, TextOf(exception));
         await AnswerAsync(httpContext, exception, status, detail: null).ConfigureAwait(false);
         return true;
     }

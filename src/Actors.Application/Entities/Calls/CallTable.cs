@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Actors.Hosting;
 using Akka.Actor;
+using Akka.Event;
 
 namespace Actors.Persistence;
 
@@ -35,6 +37,7 @@ internal sealed class CallTable : MinimalActorRef
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
     private readonly AskRepeater _repeater;
+    private readonly RefusedProcess _process;
     private readonly ITimer _timer;
     private readonly ConcurrentDictionary<long, IOpenCall> _open = [];
     private long _lastNumber = Random.Shared.NextInt64(long.MaxValue / 2);      // a reply to an earlier process finds no call
@@ -43,11 +46,13 @@ internal sealed class CallTable : MinimalActorRef
     private long _failed;
     private bool _isTimerSet;
 
-    public CallTable(IActorRefProvider provider, AskRepeater repeater, CancellationToken ended)
+    public CallTable(IActorRefProvider provider, AskRepeater repeater, RefusedProcess process, EventStream events, CancellationToken ended)
     {
         Provider = provider;
         Path = Provider.TempContainer.Path / Name;
         _repeater = repeater;
+        _process = process;
+        Events = events;
         using (ExecutionContext.SuppressFlow())     // the timer must not keep the context of the first request
             _timer = TimeProvider.System.CreateTimer(_ => Review(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Ended = ended;
@@ -60,6 +65,11 @@ internal sealed class CallTable : MinimalActorRef
     public override IActorRefProvider Provider { get; }
 
     public CancellationToken Ended { get; }
+
+    public EventStream Events { get; }
+
+    /// <inheritdoc cref="RefusedProcess.Reason"/>
+    public string? Refusal => _process.Reason;
 
     public int Count => _count;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Actors.Replication.Client;
 using Actors.Replication.Operations;
 using Actors.Timing;
 using Akka.Actor;
@@ -19,6 +20,7 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
     private volatile bool _wasRepeated;
     private volatile bool _isForwarded;
     private volatile bool _hasEnded;
+    private volatile bool _isReviewed;      // a quick call reads no clock at its end
     private CausedWrites? _caused;
     private ICallTicket? _ticket;
     private CancellationTokenRegistration _cancellation;
@@ -79,6 +81,8 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
         _cancellation = cancellation.UnsafeRegister(static (call, token) => ((OpenCall<T>)call!).Cancel(token), this);
         if (!hasRoom)
             Fail(Refused($"{CallTable.MaxCalls} calls of this node wait for replies: send fewer at a time"));
+        else if (_table.Refusal is { } refusal)
+            Fail(Refused(refusal));
         else if (_table.Ended.IsCancellationRequested)
             FailUnanswered("the request was not sent, because the actor system has ended");
         else if (!TrySendDirectly())
@@ -97,6 +101,13 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
 
     public void Review(AskRepeater repeater)
     {
+        _isReviewed = true;
+        if (_table.Refusal is { } refusal)
+        {
+            Fail(new EntityFailedException(refusal, isTransient: true).With(FailureMark.MayBeApplied));
+            return;
+        }
+
         if (Age >= _timeout || _reply.Task.IsCompleted)
         {
             var lastFailure = _lastFailure is { } failure ? $"; the last failure: {failure}" : "";
@@ -225,6 +236,8 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
     /// <param name="isAnswered">Refusals earn no repetitions, because an overload has many of them.</param>
     private bool End(bool isAnswered)
     {
+        if (_isReviewed && !_hasEnded)
+            LongWait.Report(_table.Events, group: null, Age);
         _hasEnded = true;
         Interlocked.Exchange(ref _ticket, null)?.End();
         _cancellation.Unregister();

@@ -80,7 +80,9 @@ internal sealed class ForeignPages(NodeInfo node, UpCluster? up = null)
         host.Equals("localhost", StringComparison.OrdinalIgnoreCase) || (IPAddress.TryParse(host, out var ip) && IPAddress.IsLoopback(ip));
 
     private bool IsAllowed(string origin) =>
-        node.Access.Origins.Contains(origin) || (origin != node.Http && up is not null && up.Nodes.Any(other => other.Http == origin));
+        node.Access.Origins.Contains(origin) || (origin != node.Http && IsOfUp(origin));
+
+    private bool IsOfUp(string origin) => up is not null && up.Nodes.Any(other => ClusterRun.OriginsOf(other.Http).Contains(origin));
 
     // A page of another site was loaded by name, so it cannot send the IP address as its host.
     private bool IsServed(string host) =>

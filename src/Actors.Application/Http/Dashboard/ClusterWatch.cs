@@ -16,6 +16,9 @@ internal sealed record ClusterPicture(
 {
     /// <summary>As <c>GET /v1/application</c>.</summary>
     public ApplicationDocument Application { get; init; } = ApplicationDocument.Empty;
+
+    /// <summary>The health checks that fail, by the nodes that have told them.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<FailedCheck>> Checks { get; init; } = new Dictionary<string, IReadOnlyList<FailedCheck>>();
 }
 
 /// <summary>
@@ -23,7 +26,7 @@ internal sealed record ClusterPicture(
 /// </summary>
 internal sealed class ClusterWatch(
     StatusEndpoint status, RecordingEndpoint own, NodeInfo self, IBroadcast broadcast, RecordingExchange others,
-    ApplicationEndpoint application, UpCluster? up = null) : IDisposable
+    ApplicationEndpoint application, Recorder recorder, UpCluster? up = null) : IDisposable
 {
     /// <summary>A node that had a sample so many seconds ago may still run.</summary>
     private const int JustNow = 3;
@@ -31,7 +34,6 @@ internal sealed class ClusterWatch(
     private readonly SemaphoreSlim _looking = new(1);
     private readonly Dictionary<string, NodeHistory> _known = [];
     private readonly List<TimeLineRow> _rows = [];
-    private IReadOnlyList<Event> _events = [];
     private ClusterPicture? _last;
     private long _lookedAt;
     private long _second;
@@ -79,17 +81,18 @@ internal sealed class ClusterWatch(
             _rows.AddRange(TimeLine.Merge(names, [.. names.Select(name => Of(name).Samples.Where(sample => sample.Second >= since))]));
         }
 
-        if (recordings.Any(each => each.Recording?.Moments.Count > 0))
-            _events = Story.Of(names.SelectMany(name => Of(name).Moments.Select(moment => (name, moment))));
+        // These are the events that this node has missed while it was away.
+        recorder.History.Merge(recordings.SelectMany(each => each.Recording?.Events ?? []));
         return new ClusterPicture(
             document,
             await Task.WhenAll(broadcast.Groups.Select(group => BroadcastEntry.OfAsync(broadcast, group))),
             [.. _rows],
-            _events,
+            recorder.History.Events,
             recordings.Where(each => each.Recording?.Trial is not null).ToDictionary(each => each.Name, each => each.Recording!.Trial!),
             up?.State())
         {
             Application = await processes,
+            Checks = recordings.Where(each => each.Recording?.Checks is not null).ToDictionary(each => each.Name, each => each.Recording!.Checks!),
         };
     }
 
@@ -106,7 +109,7 @@ internal sealed class ClusterWatch(
             return null;
         var samples = SampleFile.Read(SampleFile.PathIn(known.Folder), after, now);
         var mayRun = (samples.Count > 0 ? samples[^1].Second : after) > now - JustNow;
-        return (mayRun ? await others.AskAsync(id, after) : null) ?? new NodeRecording(samples, [], null);
+        return (mayRun ? await others.AskAsync(id, after) : null) ?? new NodeRecording(samples, Trial: null);
     }
 
     private NodeHistory Of(string node)

@@ -20,8 +20,9 @@ internal sealed class LiveEndpoint(
     /// <summary>The recordings of other nodes may come a little later. So the last rows of the time line are sent again.</summary>
     private const int SecondsAgain = 3;
 
-    public async Task GetAsync(HttpContext context)
+    public async Task GetAsync(ApiRequest request)
     {
+        var context = request.Context;
         _ = new Query(context);
         var response = context.Response;
         EventStream.SetHeaders(response);
@@ -36,16 +37,18 @@ internal sealed class LiveEndpoint(
         {
             // The first picture needs only the status. It does not wait for 15 minutes of recordings from every node.
             var first = await status.CollectAsync(null);
-            AddStatus(first);
+            AddStatus(first with { Retired = null });
             await SendAsync();
             for (; ; first = null)
             {
                 var picture = await watch.LookAsync(interval / 2, first);
                 var groups = picture.Status.Groups;
-                AddStatus(picture.Status);
+                var hasRetired = picture.Status.Retired is not null;
+                AddStatus(hasRetired ? picture.Status.With(await ProjectionEndpoints.TryListAsync(request)) : picture.Status);
                 events.Add("trials", new { picture.Trials, picture.Up });
                 events.AddChanged("broadcast", picture.Broadcast, group => group.Group);
                 events.Add("application", picture.Application);
+                events.Add("checks", picture.Checks);
                 events.Add("events", picture.Events);
                 List<string> names = [.. picture.Status.Nodes.Select(node => node.Name)];
                 (lastRow, rowNodes) = (names.SequenceEqual(rowNodes) ? lastRow : 0, names);     // each row has a column for each node
@@ -66,6 +69,7 @@ internal sealed class LiveEndpoint(
         {
             foreach (var (name, data) in features.SelectMany(feature => feature.PageData()))
                 events.Add(name, data);
+            events.Add("minority", document.Minority);
             events.Add("nodes", document.Nodes);
             events.Add("levels", document.LevelWaits ?? []);
             events.Add("groups", document.Groups.Select(group => group.Name));

@@ -161,13 +161,24 @@ internal sealed record RetiredEntry(string Name, string Kind, long Bytes, IReadO
 {
     public static RetiredEntry Of(RetiredGroup group) =>
         new(group.Name, Definition.KindOf(group.IsKeyspace), group.Bytes, [.. group.Awaited.Select(node => node.Value)], group.Line);
+
+    /// <summary>The deletion of a projection's group alone would leave its offsets, and the events that it holds.</summary>
+    public RetiredEntry AsProjection() =>
+        this with { Line = Line.Replace($"actors group delete {Name} ", $"actors projections delete {Name} ", StringComparison.Ordinal) };
 }
+
+/// <summary>See <see cref="MinorityView"/>.</summary>
+internal sealed record MinorityEntry(string Node, string Line);
 
 /// <summary>The answer of <c>GET /v1/status</c>.</summary>
 internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyList<GroupEntry> Groups)
 {
     /// <summary>The name of the cluster.</summary>
     public string Cluster { get; init; } = "";
+
+    /// <summary>Left out while this node reaches most nodes. Otherwise the rest of the status is only the view of one side.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public MinorityEntry? Minority { get; init; }
 
     /// <summary>Left out while no group has begun.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -208,6 +219,14 @@ internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyL
     /// <summary>Left out when there is none, while their group does not answer, and for one group.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ProjectionEntry>? Projections { get; init; }
+
+    /// <summary>Adds the projections, and lets the advice for their retired groups name their own command.</summary>
+    public StatusDocument With(IReadOnlyList<ProjectionEntry>? projections)
+    {
+        var names = (projections ?? []).Select(projection => projection.Name).ToHashSet();
+        var retired = Retired?.Select(group => names.Contains(group.Name) ? group.AsProjection() : group).ToList();
+        return this with { Projections = projections, Retired = retired };
+    }
 }
 
 /// <summary><c>GET /v1/status</c>: the nodes and groups, as far as this node knows them.</summary>
@@ -225,7 +244,7 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
             status = status with { Warnings = [.. status.Warnings ?? [], .. lines] };
         if (one is null)
             status = status with { Broadcast = await BroadcastAsync(request.Get<IBroadcast>()) };
-        await request.Context.AnswerAsync(projections is null ? status : status with { Projections = await projections });
+        await request.Context.AnswerAsync(projections is null ? status : status.With(await projections));
     }
 
     /// <summary>The status of all groups, or of <paramref name="one"/>.</summary>
@@ -251,6 +270,7 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
         return new StatusDocument([.. nodes], [.. groups.Select(group => group with { Copies = copies.GetValueOrDefault(group.Name) })])
         {
             Cluster = self.Cluster,
+            Minority = health.Minority is { } minority ? new MinorityEntry(minority.Node.Value, minority.Line) : null,
             Weakest = health.Weakest is { } weakest ? new WeakestEntry(weakest.Group.Value, weakest.Survives) : null,
             LevelWaits = health.LevelWaits is [_, ..] waits ? [.. waits.Select(wait => wait.Line)] : null,
             RunOnce = health.Switches is [_, ..] switches ? [.. switches.Select(SwitchEntry.Of)] : null,

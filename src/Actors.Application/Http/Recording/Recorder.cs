@@ -1,17 +1,20 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using System.Globalization;
 using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.Client;
 
 namespace Actors.Hosting.Http.Recording;
 
-/// <summary>Records one sample a second, from the same instruments as <c>/metrics</c>, and the latest changes of roles.</summary>
-/// <remarks>It always runs, so that a failover can be understood after it has happened. The samples are in a file, and the latest changes of roles take at most half a megabyte of memory.</remarks>
+/// <summary>Records one sample a second, from the same instruments as <c>/metrics</c>, and what this node adds to the history.</summary>
+/// <remarks>It always runs, so that a failover can be understood after it has happened.</remarks>
 internal sealed class Recorder : IDisposable
 {
-    private const int MaxMoments = 2048;
+    /// <summary>A longer time between two ticks means that the process has not run.</summary>
+    private static readonly TimeSpan LongestTick = TimeSpan.FromSeconds(3);
 
     /// <summary>The leader of an idle group sends nothing. A longer silence than this does not mean that it was missing.</summary>
     private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(5);
@@ -23,13 +26,15 @@ internal sealed class Recorder : IDisposable
     private readonly int[] _latencies = new int[LatencyCounts.Steps];
     private readonly ConcurrentDictionary<string, long> _heardAt = [];      // when each group last heard from its leader, on the stopwatch
     private readonly ConcurrentDictionary<string, bool> _followed = [];     // chains in which this node is not the head: every member reports its commits
-    private readonly Queue<Moment> _moments = [];
+    private readonly Story _story = new();
+    private readonly CallerWaits _waits;
     private readonly string[]?[] _leaders = new string[SampleFile.Seconds][];       // by the second, in the same places as in the file
     private readonly Lock _sampling = new();
     private bool _isDisposed;
     private int _elections;
     private int _kicks;
     private long _lag;
+    private long _tickedAt;         // on the stopwatch
     private long _second;           // the last one that was recorded
     private SampleFile? _file;      // opened with the first sample: a process that cannot start leaves the data folder alone
 
@@ -40,6 +45,9 @@ internal sealed class Recorder : IDisposable
         _time = time;
         _node = node;
         FilePath = path;
+        History = new History(History.PathIn(Path.GetDirectoryName(path)!), time);
+        History.Add(EventKinds.Started, node.Value, $"{node} started.");
+        _waits = new CallerWaits(node.Value);
         _listener.InstrumentPublished = (instrument, listener) =>
         {
             if (instrument.Meter.Name == "Actors" && instrument.Name is "actors.commit.duration" or "actors.heartbeat.silence" or "actors.elections" or "actors.kicks" or "actors.member.lag")
@@ -49,12 +57,17 @@ internal sealed class Recorder : IDisposable
         _listener.SetMeasurementEventCallback<long>(OnCount);
         _listener.Start();
         Standing.Changed += OnStanding;
+        Standing.Committed += OnStanding;
         _timer = time.CreateTimer(
             _ => OnTick(), null, TimeSpan.FromMilliseconds(1000 - time.GetUtcNow().Millisecond), TimeSpan.FromSeconds(1));
     }
 
     /// <summary>The file with the samples.</summary>
     public string FilePath { get; }
+
+    public History History { get; }
+
+    private long Now => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>The samples after the second <paramref name="after"/>, with their leaders. Oldest first.</summary>
     public IReadOnlyList<Sample> SamplesAfter(long after) =>
@@ -63,20 +76,25 @@ internal sealed class Recorder : IDisposable
             .Select(sample => sample with { Leaders = _leaders[sample.Second % SampleFile.Seconds] ?? [] }),
     ];
 
-    /// <summary>The changes of roles after <paramref name="after"/>, in milliseconds since 1970. Oldest first.</summary>
-    public IReadOnlyList<Moment> MomentsAfter(long after)
+    public void Note(LongWait wait)
     {
-        lock (_moments)
-            return [.. _moments.Where(moment => moment.At > after)];
+        if (wait.Group is not { } group || !Housekeeping.IsDoneBy(group.Name.Value))
+            _waits.Add(Now, wait.Time);
     }
+
+    public void Note(Eviction eviction) =>
+        History.Add(new Event(Now, EventKinds.Evicted, eviction.Member, EvictionEntry.VerdictOf(eviction)) { Subject = eviction.Run });
 
     public void Dispose()
     {
         Standing.Changed -= OnStanding;
+        Standing.Committed -= OnStanding;
         _timer.Dispose();
         _listener.Dispose();
         lock (_sampling)
         {
+            if (!_isDisposed && _file is not null)
+                WriteHistory(long.MaxValue);
             _isDisposed = true;
             _file?.Dispose();
         }
@@ -87,9 +105,30 @@ internal sealed class Recorder : IDisposable
     {
         lock (_sampling)
         {
-            if (!_isDisposed)
-                TakeSample();
+            if (_isDisposed)
+                return;
+            TakeSample();
+            NoteStall();
+            WriteHistory(Now);
         }
+    }
+
+    private void NoteStall()
+    {
+        var gap = _tickedAt == 0 ? TimeSpan.Zero : _time.GetElapsedTime(_tickedAt);
+        _tickedAt = _time.GetTimestamp();
+        if (gap <= LongestTick)
+            return;
+        var text = string.Create(CultureInfo.InvariantCulture, $"{_node} runs again, after it was paused or starved for {gap.TotalSeconds:0} s.");
+        History.Add(EventKinds.Stalled, _node.Value, text);
+    }
+
+    private void WriteHistory(long now)
+    {
+        _story.Take(now).ForEach(History.Add);
+        if (_waits.Take(now, History) is { } wait)
+            History.Add(wait);
+        History.Save();
     }
 
     private void TakeSample()
@@ -140,12 +179,9 @@ internal sealed class Recorder : IDisposable
             _followed[group] = true;
         else
             _followed.TryRemove(group, out _);
-        var silence = _heardAt.TryGetValue(group, out var heard) && Stopwatch.GetElapsedTime(heard) is var time && time < LongestSilence ? (int)time.TotalMilliseconds : -1;
-        lock (_moments)
-        {
-            if (_moments.Count == MaxMoments)
-                _moments.Dequeue();
-            _moments.Enqueue(Moment.Of(standing, _time.GetUtcNow().ToUnixTimeMilliseconds(), silence));
-        }
+        if (group.StartsWith(ReservedGroups.Prefix, StringComparison.Ordinal))
+            return;
+        var silence = _heardAt.TryGetValue(group, out var heard) ? Stopwatch.GetElapsedTime(heard) : TimeSpan.MaxValue;
+        _story.Add(standing, Now, silence < LongestSilence ? silence : null);
     }
 }

@@ -6,7 +6,7 @@ namespace Actors.Hosting.Http.Recording;
 
 /// <summary>Gets the recordings of other nodes by Akka.Remote. Over HTTP, a node would need their URLs and a login.</summary>
 /// <remarks>A request is a second since 1970, and an answer is compressed JSON. Nothing is asked while no page is open.</remarks>
-internal sealed class RecordingExchange(ActorSystem system, Lazy<HostedDiskNode> host, RecordingEndpoint own)
+internal sealed class RecordingExchange(ActorSystem system, Lazy<HostedDiskNode> host, RecordingEndpoint own, Recorder recorder)
 {
     private const string ActorName = "replication-recording";
 
@@ -18,6 +18,7 @@ internal sealed class RecordingExchange(ActorSystem system, Lazy<HostedDiskNode>
         try
         {
             system.ActorOf(LocalProps.Create(() => new Answerer(own)), ActorName);
+            system.ActorOf(LocalProps.Create(() => new HistoryExchange(host, recorder)), HistoryExchange.Name);
         }
         catch (InvalidActorNameException)
         {
@@ -45,7 +46,7 @@ internal sealed class RecordingExchange(ActorSystem system, Lazy<HostedDiskNode>
     internal static byte[] Pack(NodeRecording recording)
     {
         return PackedJson.Pack(recording)
-            ?? Pack(recording with { Samples = Newer(recording.Samples), Moments = Newer(recording.Moments) });
+            ?? Pack(recording with { Samples = Newer(recording.Samples), Events = Newer(recording.Events), Checks = null });
 
         static T[] Newer<T>(IReadOnlyList<T> all) => [.. all.TakeLast(all.Count / 2)];
     }

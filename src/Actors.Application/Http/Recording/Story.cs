@@ -1,84 +1,87 @@
 using System.Globalization;
+using Actors.Membership;
+using Actors.Replication;
 
 namespace Actors.Hosting.Http.Recording;
 
-/// <summary>Something that happened to one or more groups, in one sentence or two.</summary>
-/// <param name="At">When, in milliseconds since 1970.</param>
-/// <param name="Kind"><c>leader</c>: another node leads. <c>left</c>: a member was left out. <c>joined</c>: a node became a member.</param>
-/// <param name="Node">The node that it is about.</param>
-/// <param name="Text">The sentence.</param>
-internal sealed record Event(long At, string Kind, string Node, string Text);
-
-/// <summary>Tells what happened to the groups of a cluster, from the changes of roles that its nodes have recorded.</summary>
-internal static class Story
+/// <summary>Tells what the groups that one node leads have decided: its elections, and their committed views. Thread-safe.</summary>
+internal sealed class Story
 {
-    /// <summary>Groups that change within this time in the same way share an event, in milliseconds.</summary>
-    private const long Together = 3_000;
+    /// <summary>Groups that change in the same way share an event, until none has done so for so many milliseconds.</summary>
+    private const long Quiet = 500;
 
-    /// <summary>The events, oldest first.</summary>
-    /// <param name="moments">What each node has recorded, in any order.</param>
-    public static IReadOnlyList<Event> Of(IEnumerable<(string Node, Moment Moment)> moments)
+    /// <summary>An event is told after so many milliseconds at the latest.</summary>
+    private const long LongestDelay = 3_000;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<GroupId, (NodeId Leader, IReadOnlyList<NodeId> Members)> _known = [];
+    private readonly Dictionary<Change, List<Instance>> _untold = [];
+
+    /// <param name="at">In milliseconds since 1970.</param>
+    /// <param name="silence">How long the replica has not heard from the leader before. Null when that is not known.</param>
+    public void Add(Standing standing, long at, TimeSpan? silence)
     {
-        var changes = moments.OrderBy(each => each.Moment.At).GroupBy(each => each.Moment.Group).SelectMany(group => Changes([.. group])).OrderBy(change => change.At);
-        var shared = new List<List<Change>>();
-        foreach (var change in changes)
+        lock (_lock)
         {
-            if (shared.FindLast(others => others[0].IsLike(change)) is { } like)
-                like.Add(change);
-            else
-                shared.Add([change]);
-        }
+            var (leader, members) = _known.GetValueOrDefault(standing.Group, (default, []));
+            var leads = standing.Role is ReplicaRole.Primary or ReplicaRole.Head;
 
-        return [.. shared.Select(Tell)];
-    }
-
-    private static IEnumerable<Change> Changes(IReadOnlyList<(string Node, Moment Moment)> moments)
-    {
-        var (leader, epoch, members) = ("", 0L, (IReadOnlyList<string>)[]);
-        var recorded = moments.Select(each => (each.Node, each.Moment.Epoch)).ToHashSet();
-        foreach (var (node, moment) in moments)
-        {
-            if (moment.Epoch < epoch || moment.Leader.Length == 0 || moment.Members.Count == 0)
-                continue;
-            if (node != moment.Leader)
+            // A sealed replica may already name itself.
+            var knowsLeader = leads || (!standing.Leader.IsNone && standing.Leader != standing.Node);
+            _known[standing.Group] = (knowsLeader ? standing.Leader : leader, standing.CommittedMembers);
+            if (!leads)
+                return;
+            foreach (var change in ChangesOf(standing, leader, members))
             {
-                // A member knows the leader and the view. That is all there is of a leader that has crashed since.
-                if (leader.Length == 0 || (moment.Epoch > epoch && !recorded.Contains((moment.Leader, moment.Epoch))))
-                    (leader, epoch, members) = (moment.Leader, moment.Epoch, moment.Members);
-                continue;
+                _untold.TryAdd(change, []);
+                _untold[change].Add(new Instance(at, standing.Group, silence));
             }
-
-            if (moment.Role is not ("primary" or "head"))
-                continue;
-            if (leader != node)
-                yield return new Change(moment.At, "leader", node, leader, moment.Group, moment.Role, moment.Silence, moment.IsHandedOver);
-            foreach (var left in members.Except(moment.Members))
-                yield return new Change(moment.At, "left", left, "", moment.Group, moment.Role, -1);
-            foreach (var joined in members.Count == 0 ? [] : moment.Members.Except(members))
-                yield return new Change(moment.At, "joined", joined, "", moment.Group, moment.Role, -1);
-            (leader, epoch, members) = (node, moment.Epoch, moment.Members);
         }
     }
 
-    private static Event Tell(List<Change> changes)
+    /// <summary>The events that are complete at this time, oldest first. Each is returned once.</summary>
+    public List<Event> Take(long now)
     {
-        var first = changes[0];
-        var groups = changes.Select(change => change.Group).Distinct().ToList();
-        var what = groups.Count == 1 ? groups[0] : string.Create(CultureInfo.InvariantCulture, $"{groups.Count} groups");
-        // The leader still ran when any of its groups heard from it. The others may have been idle.
-        var silence = changes.Where(change => change.Silence >= 0).Select(change => change.Silence).DefaultIfEmpty(-1).Min();
-        return new Event(first.At, first.Kind, first.Node, first.Kind switch
+        lock (_lock)
         {
-            "left" => $"{first.Node} was left out of {what}.",
-            "joined" => $"{first.Node} is a member of {what}.",
-            _ when first.Before.Length == 0 => $"{first.Node} became the {first.Role} of {what}.",
-            _ when first.IsHandedOver => $"{first.Node} became the {first.Role} of {what}, because {first.Before} handed over.",
-            _ => $"{first.Node} became the {first.Role} of {what} in place of {first.Before}" + (silence < 0 ? "." : string.Create(CultureInfo.InvariantCulture, $", which had been silent for {silence / 1000.0:0.00} s. Writes waited up to that long.")),
+            var due = _untold.Where(each => each.Value[^1].At <= now - Quiet || each.Value[0].At <= now - LongestDelay).ToList();
+            due.ForEach(each => _untold.Remove(each.Key));
+            return [.. due.Select(each => Tell(each.Key, each.Value)).OrderBy(each => each.At)];
+        }
+    }
+
+    private static IEnumerable<Change> ChangesOf(Standing standing, NodeId leader, IReadOnlyList<NodeId> members)
+    {
+        if (leader != standing.Node)
+            yield return new Change(EventKinds.Leader, standing.Node, leader, Roles.NameOf(standing.Role), standing.IsHandedOver);
+        if (members.Count == 0)
+            yield break;
+        foreach (var node in members.Except(standing.CommittedMembers))
+            yield return new Change(EventKinds.Left, node);
+        foreach (var node in standing.CommittedMembers.Except(members))
+            yield return new Change(EventKinds.Joined, node);
+    }
+
+    private static Event Tell(Change change, List<Instance> instances)
+    {
+        var groups = instances.Select(instance => instance.Group.Value).Distinct().ToList();
+        var what = groups is [var only] ? only : string.Create(CultureInfo.InvariantCulture, $"{groups.Count} groups");
+        var became = $"{change.Node} became the {change.Role} of {what}";
+
+        // The leader still ran when any of its groups heard from it. The others may have been idle.
+        var silence = instances.Min(instance => instance.Silence)?.TotalSeconds;
+        return new Event(instances[0].At, change.Kind, change.Node.Value, change switch
+        {
+            { Kind: EventKinds.Left } => $"{change.Node} was left out of {what}.",
+            { Kind: EventKinds.Joined } => $"{change.Node} is a member of {what}.",
+            { Before.IsNone: true } => $"{became}.",
+            { IsHandedOver: true } => $"{became}, because {change.Before} handed over.",
+            _ when silence is null => $"{became} in place of {change.Before}.",
+            _ => string.Create(CultureInfo.InvariantCulture, $"{became} in place of {change.Before}, which had been silent for {silence:0.00} s."),
         });
     }
 
-    private sealed record Change(long At, string Kind, string Node, string Before, string Group, string Role, int Silence, bool IsHandedOver = false)
-    {
-        public bool IsLike(Change other) => (Kind, Node, Before, Role, IsHandedOver) == (other.Kind, other.Node, other.Before, other.Role, other.IsHandedOver) && other.At - At < Together && Group != other.Group;
-    }
+    private sealed record Change(string Kind, NodeId Node, NodeId Before = default, string Role = "", bool IsHandedOver = false);
+
+    private sealed record Instance(long At, GroupId Group, TimeSpan? Silence);
 }

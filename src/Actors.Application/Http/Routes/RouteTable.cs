@@ -235,7 +235,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
         new("GET", "/page/{file}", Right.None, "getPageFile", "Sends a file of the page.",
             r => r.Get<PageFiles>().GetAsync(r.Context)) { Answer = new("text/*") },
         new("GET", "/v1/live", Right.Read, "followCluster", "Sends the events of the page. They may change with each version.",
-            r => r.Get<LiveEndpoint>().GetAsync(r.Context)) { Answer = Events },
+            r => r.Get<LiveEndpoint>().GetAsync(r)) { Answer = Events },
         new("GET", "/v1/recording", Right.Read, "getRecording", "Sends what this node has recorded after a second since 1970.",
             r => r.Get<RecordingEndpoint>().GetAsync(r.Context)) { Parameters = [Number("after")], Answer = AnyJson },
     ];

@@ -14,6 +14,9 @@ namespace Actors.Hosting.Http;
 internal sealed record RunNode(string Name, int Pid, string Http, string Ended, string Folder = "", string? Web = null)
 {
     public const string NotStarted = "not started yet";
+
+    /// <summary>The last line of standard error of a process that has ended. Null if there is none.</summary>
+    public string? LastError { get; init; }
 }
 
 /// <summary>The description of a running <c>actors up</c>, for the commands <c>kill</c>, <c>stop</c>, <c>start</c>, <c>restart</c> and <c>repair</c>. It is in a file that exists while <c>up</c> runs.</summary>
@@ -31,10 +34,17 @@ internal sealed record ClusterRun(int Pid, DateTime Started, IReadOnlyList<RunNo
     /// <summary>The node that <c>start</c> can add. Null when the cluster cannot grow.</summary>
     public RunNode? Next { get; init; }
 
+    /// <summary>The project file of <c>up --project</c>. Null for plain nodes.</summary>
+    public string? Project { get; init; }
+
+    /// <summary>The folder below which <c>restart</c> builds that project. The run deletes it at its end.</summary>
+    public string? Builds { get; init; }
+
     /// <summary>The file of the run whose first node serves HTTP at <paramref name="httpPort"/>.</summary>
     public static string FileOf(string folder, int httpPort) => Path.Combine(folder, $"up-{httpPort}.json");
 
-    /// <summary>The name of an empty file that asks the run of <paramref name="file"/> to start a node. The run deletes it afterwards.</summary>
+    /// <summary>The name of a file that asks the run of <paramref name="file"/> to start a node. The run deletes it afterwards.</summary>
+    /// <remarks>It is empty, or names the assembly of a new build.</remarks>
     public static string StartRequest(string file, string node) => $"{Path.ChangeExtension(file, null)}.start-{node}";
 
     /// <summary>As <see cref="StartRequest"/>, to stop a node. The node first hands its primary roles over.</summary>
@@ -71,7 +81,10 @@ internal sealed record ClusterRun(int Pid, DateTime Started, IReadOnlyList<RunNo
     public RunNode? Named(string name) => Nodes.Append(Origin).Append(Next).FirstOrDefault(process => process?.Name == name);
 
     /// <summary>True when a node serves its page at <paramref name="origin"/>.</summary>
-    public bool HasNodeAt(string origin) => Nodes.Any(node => node.Http == origin);
+    public bool HasNodeAt(string origin) => Nodes.Any(node => OriginsOf(node.Http).Contains(origin));
+
+    /// <summary>The base URL of a node. For one at 127.0.0.1, also with the name <c>localhost</c>, which a person types.</summary>
+    public static string[] OriginsOf(string http) => [http, http.Replace("//127.0.0.1:", "//localhost:", StringComparison.Ordinal)];
 
     /// <summary>Replaces the file in one step, so that a reader sees either the old or the new content.</summary>
     public void Write(string file) => SharedFile.Replace(file, JsonSerializer.Serialize(this));

@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using Actors.Hosting.Http.Platform;
+using Actors.Hosting.Http.Recording;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -9,7 +10,8 @@ namespace Actors.Hosting.Http;
 /// <summary>A node of <c>actors up</c>, as the page in the browser shows it.</summary>
 /// <param name="Name">The node.</param>
 /// <param name="State"><c>running</c>, <c>paused</c>, or how its process ended.</param>
-internal sealed record UpNode(string Name, string State);
+/// <param name="Http">Its base URL. A node that was cut off early does not know it otherwise.</param>
+internal sealed record UpNode(string Name, string State, string Http);
 
 /// <summary>The <c>actors up</c> that runs this node: its nodes, and the built-in writer if it was started.</summary>
 internal sealed record UpState(IReadOnlyList<UpNode> Nodes, WriterProgress? Writer);
@@ -35,7 +37,7 @@ internal sealed class UpCluster(NodeInfo self, FaultSwitch? faults) : IApiFeatur
         new("POST", "/v1/up/nodes/{node}", Right.Operate, "tryOutNode",
             "Kills, starts, pauses, cuts off or slows a node of 'actors up'. The parameter do is kill, start, pause, resume, cut, mend, "
             + "slow or fast.",
-            request => PostAsync(request.Context)) { Parameters = [ApiParameter.Required("do")] },
+            request => PostAsync(request.Context, request.Get<Recorder>().History)) { Parameters = [ApiParameter.Required("do")] },
         new("PUT", "/v1/up/writer", Right.Operate, "startWriter", "Starts the writer of 'actors up'.",
             request => StartWriterAsync(request.Context)) { Parameters = ["group", "keyspace"] },
         new("DELETE", "/v1/up/writer", Right.Operate, "stopWriter", "Stops the writer of 'actors up'.",
@@ -50,10 +52,10 @@ internal sealed class UpCluster(NodeInfo self, FaultSwitch? faults) : IApiFeatur
 
     /// <summary>The processes and the writer. Null without <c>up</c>.</summary>
     public UpState? State() => Find() is var (run, file)
-        ? new UpState([.. run.Nodes.Select(node => new UpNode(node.Name, StateOf(node)))], WriterProgress.Read(file))
+        ? new UpState([.. run.Nodes.Select(node => new UpNode(node.Name, StateOf(node), node.Http))], WriterProgress.Read(file))
         : null;
 
-    public async Task PostAsync(HttpContext context)
+    public async Task PostAsync(HttpContext context, History history)
     {
         var query = new Query(context, "do");
         _ = query.Required("do", "what to do to the node, such as pause");
@@ -74,6 +76,8 @@ internal sealed class UpCluster(NodeInfo self, FaultSwitch? faults) : IApiFeatur
             default: await ForwardAsync(node.Http, $"/v1/up/nodes/{name}?do={action}", context.Response); return;
         }
 
+        if (EventOf(action, name) is { } text)
+            history.Add(EventKinds.Trial, name, text);
         context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
@@ -139,6 +143,19 @@ internal sealed class UpCluster(NodeInfo self, FaultSwitch? faults) : IApiFeatur
             throw new ProblemException(new Problem(403, "foreign-origin", "only the pages of the nodes themselves may do that") { Parameter = "Origin" });
         return (run, file);
     }
+
+    /// <summary>Null for a start, which the node tells itself.</summary>
+    private static string? EventOf(string action, string node) => action switch
+    {
+        "kill" => $"{node} was killed.",
+        "pause" => $"{node} was paused.",
+        "resume" => $"{node} was continued.",
+        "cut" => $"{node} was cut off.",
+        "mend" => $"{node} was reconnected.",
+        "slow" => $"The disk of {node} was slowed.",
+        "fast" => $"The disk of {node} is normal again.",
+        _ => null,
+    };
 
     private static void RequireReached(bool isReached)
     {

@@ -90,11 +90,14 @@ internal sealed class BackupRun(
         return await saver.SaveAsync(repository, begun, parent: null, new("saving", bytes, progress, self.Time)).ConfigureAwait(false);
     }
 
+    /// <summary>0 for a small state. The store also counts the overwritten values in its write buffers, which may be nearly all.</summary>
     private async Task<long> EstimateAsync(Cut cut)
     {
+        const long LeastEstimate = 32 << 20;
         var asked = cut.Marks.Keys.Select(group => self.ClientOf(group).StatusAsync(ILocalGroups.StatusTimeout));
-        return (await Task.WhenAll(asked).WaitAsync(Stop).ConfigureAwait(false))
+        var bytes = (await Task.WhenAll(asked).WaitAsync(Stop).ConfigureAwait(false))
             .Sum(replicas => replicas.Select(replica => replica.StateBytes).DefaultIfEmpty().Max());
+        return bytes < LeastEstimate ? 0 : bytes;
     }
 
     // The record comes before any file with the id. Otherwise a crash would leave a backup that looks like a twin's.

@@ -33,6 +33,9 @@ public sealed record ClusterReport(
     /// <summary>Lines about bad disks, members that writes do not wait for, calls that hang, and broken promises.</summary>
     public IReadOnlyList<string> Warnings => [.. DiskAdvice.For(Replicas), .. TrailingLines(), .. MachineFaultLines(), .. BrokenPromises];
 
+    /// <summary>Null when most nodes have answered, and before the first group has begun.</summary>
+    internal MinorityView? Minority { get; init; }
+
     internal IReadOnlyList<string> BrokenPromises { get; init; } = [];
 
     internal IReadOnlyList<TransferProgress> Transfers { get; init; } = [];

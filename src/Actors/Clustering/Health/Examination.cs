@@ -22,10 +22,12 @@ internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Deco
         var byGroup = answers.ToLookup(replica => replica.Group);
 
         var isDirectoryStuck = !byGroup[GroupSettings.Directory].Any(ReplicaStatus.Leads);
+        var minority = MinorityView.Of(self.Id, self.Nodes, answers);
         var retired = only is null ? RetiredGroup.In(root?.Local.Copy) : [];
         var diagnoses = groups.Where(group => !retired.Exists(each => each.IsRetired && each.Has(group.Id)))
             .Select(group => self.SettingsOf(group.Id)).OfType<GroupSettings>()
-            .Select(group => new GroupDiagnosis(group, root?.Local, [.. byGroup[group.Id.Name]], isDirectoryStuck)).ToList();
+            .Select(group => new GroupDiagnosis(group, root?.Local, [.. byGroup[group.Id.Name]], isDirectoryStuck, minority is not null))
+            .ToList();
         var copies = RestoredCopy.UnfinishedIn(root?.Local.Copy).FindAll(copy => groups.Exists(group => copy.Has(group.Id)));
         var regions = new RegionSurvey(self.Balancers, root?.Local.Copy ?? RootCopy.Empty, answers);
         List<Trouble> stuck = [.. diagnoses.Select(group => group.Trouble).OfType<Trouble>().Select(WithoutLoss).Select(regions.Explained)];
@@ -39,6 +41,7 @@ internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Deco
             stuck = [.. OfCluster(stuck), .. waits, .. stuck, .. ofKeyspaces];
         }
 
+        var isFirstStart = diagnoses.TrueForAll(group => group.Trouble?.Kind is TroubleKind.NotBegun);
         var full = diagnoses.Select(group => group.LackOfSpace).OfType<Trouble>();
         return new ClusterReport(
             await NodesAsync(answers).ConfigureAwait(false),
@@ -47,6 +50,7 @@ internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Deco
             [.. stuck, .. full, .. Divergences(groups.SelectMany(group => byGroup[group.Id.Name]))])
         {
             Retired = retired,
+            Minority = isFirstStart ? null : minority,
             BrokenPromises = only is null ? [.. regions.Breaches] : [],
             Transfers = TransferProgress.In(answers),
             WithEnoughGoodDisks = diagnoses.Where(group => group.HasEnoughGoodDisks).Select(group => group.Name).ToHashSet(),
@@ -57,7 +61,8 @@ internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Deco
             ? new Trouble(
                 trouble.Group,
                 TroubleKind.Waiting,
-                $"group {trouble.Group} waits: the program of {string.Join(", ", removed.Nodes)} lacks it")
+                $"group {trouble.Group} waits for nodes with a release that has it: "
+                + $"the program of {string.Join(", ", removed.Nodes)} lacks it")
             : trouble;
 
         bool IsOfCopy(GroupId group) => copies.Exists(copy => copy.Has(group));

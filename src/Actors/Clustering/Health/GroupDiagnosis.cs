@@ -12,10 +12,14 @@ internal sealed class GroupDiagnosis
     private readonly IReadOnlyList<ReplicaStatus> _answers;
     private readonly ReplicaStatus? _newest;
     private readonly List<NodeId> _missing;
+    private readonly bool _isMinority;
 
     /// <param name="isDirectoryStuck">True when no directed group can change its view.</param>
-    public GroupDiagnosis(GroupSettings settings, LocalRoot? root, IReadOnlyList<ReplicaStatus> answers, bool isDirectoryStuck)
+    /// <param name="isMinority">True for a <see cref="MinorityView"/>. No line advises a loss then.</param>
+    public GroupDiagnosis(
+        GroupSettings settings, LocalRoot? root, IReadOnlyList<ReplicaStatus> answers, bool isDirectoryStuck, bool isMinority = false)
     {
+        _isMinority = isMinority;
         _newest = answers.Where(replica => replica is { Members.Count: > 0, Role: not ReplicaRole.Outside })
             .MaxBy(replica => (ReplicaStatus.Leads(replica), replica.LastEpoch, replica.LastIndex, replica.Epoch));
         (_settings, _answers) = (_newest?.Mode?.ApplyTo(settings) ?? settings, answers);
@@ -113,15 +117,22 @@ internal sealed class GroupDiagnosis
     private Trouble? OfHistory()
     {
         if (_record?.Origin is GroupOrigin.Disputed || (!IsDirected && _answers.Any(replica => replica.Role is ReplicaRole.Sealed)))
-            return Stuck(TroubleKind.Disputed, $"has two histories: choose one with '{Command} --from NODE'");
+            return Stuck(TroubleKind.Disputed, "has two histories" + LossAdvice($": choose one with '{Command} --from NODE'"));
         if (_newest is not null)
             return null;
         if (_record?.Origin is GroupOrigin.Lost)
-            return Stuck(TroubleKind.Lost, $"is lost, because only a dead node can have held it: '{Command}' begins it again, empty");
+        {
+            var advice = LossAdvice($": '{Command}' begins it again, empty");
+            return Stuck(TroubleKind.Lost, $"is lost, because only a dead node can have held it{advice}");
+        }
+
         if (_answers.FirstOrDefault(replica => replica.Role is ReplicaRole.OutOfService) is { } broken)
             return Stuck(TroubleKind.Waiting, $"is out of service on {broken.Node}: {broken.Fault}");
         if (_record is { First: not null })
-            return Stuck(TroubleKind.Lost, $"has no copy that answers: it was on {Names(_record.Nodes)}; if all are gone: {Command}");
+        {
+            var advice = LossAdvice($"; if all are gone: {Command}");
+            return Stuck(TroubleKind.Lost, $"has no copy that answers: it was on {Names(_record.Nodes)}{advice}");
+        }
 
         var copy = _root?.Copy ?? RootCopy.Empty;
         if (GoneMembers.Prevent(_settings, copy))
@@ -188,8 +199,10 @@ internal sealed class GroupDiagnosis
     private Trouble NoQuorum()
     {
         var absent = _newest!.Nodes.Except(_answers.Select(replica => replica.Node)).Union(_missing);
-        return Stuck(TroubleKind.NoQuorum, $"has no quorum: bring back {Names(absent)}; if that is impossible: {Command}");
+        return Stuck(TroubleKind.NoQuorum, $"has no quorum: bring back {Names(absent)}" + LossAdvice($"; if that is impossible: {Command}"));
     }
+
+    private string LossAdvice(string advice) => _isMinority ? "" : advice;
 
     private Trouble Stuck(TroubleKind kind, string words) => new(Name, kind, $"group {Name} {words}");
 }

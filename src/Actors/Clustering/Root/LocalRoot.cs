@@ -165,6 +165,22 @@ internal sealed class LocalRoot : IRoot
     public bool VouchesForFounders(GroupId group) =>
         Copy.Group(group) is { Origin: GroupOrigin.Begun } && Copy.Group(GroupSettings.Directory) is { LostAt.Value: 0 };
 
+    public string? WhyLacking(GroupId group)
+    {
+        var copy = Copy;
+        if (copy.Group(group) is not { } record)
+        {
+            var isNew = copy.Cluster.IsSettled && IsCurrent && ReservedGroups.HasUserData(group);
+            return isNew ? $"group {group.Name} has not begun: it waits for enough nodes with a release that has it" : null;
+        }
+
+        var lacking = RetiredGroup.In(copy).Find(each => each.Has(group))?.Nodes.Intersect(record.Nodes).ToList() ?? [];
+        var hasEnoughOthers = record.Nodes.Count - lacking.Count >= Quorum.Majority(record.Nodes.Count);
+        return lacking.Count == 0 || hasEnoughOthers
+            ? null
+            : $"group {group.Name} waits for nodes with a release that has it: the program of {string.Join(", ", lacking)} lacks it";
+    }
+
     public string? WhyBarred(GroupId group) => Refusal ?? Damage?.WhyOutOfService(group) ?? Copy.Group(group) switch
     {
         { Origin: GroupOrigin.Disputed } when Held.TryGetValue(group, out var own) =>

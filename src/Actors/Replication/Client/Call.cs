@@ -78,6 +78,9 @@ internal sealed class Call(RequestKind kind, ReadOnlyMemory<byte> token, ReadOnl
 
     public Action<GroupReply> Complete { get; } = complete;
 
+    /// <summary>When a caller has submitted this command. Null for any other request.</summary>
+    public TimeSpan? SubmittedAt { get; init; }
+
     /// <summary>The caller's span.</summary>
     public ActivityContext Trace { get; init; }
 

@@ -234,11 +234,11 @@ internal sealed partial class GroupClient
         ResumePostponed();
         RefuseLateCommands();
         _downloads.OnTick(Now, _roundTrip.Timeout);
-        var expired = Outstanding().Concat(_queue).Where(c => c.Deadline <= Now).ToList();
+        var expired = Outstanding().Concat(_queue).Where(c => c.Deadline <= Now || IsRefused).ToList();
         if (expired.Exists(HasFoundSilence))
             LookElsewhere();        // when every call expires before it is sent again, this is the only way to leave a dead node
         foreach (var call in expired)
-            Finish(call, Undecided(call, call.WhyRepeated ?? WhyLate(call)));
+            Finish(call, Undecided(call, call.WhyRepeated ?? WhyLacking() ?? WhyLate(call)));
         LeaveClosedTarget();
         if (WhyWaits.Length == 0)
             Resend();
@@ -279,6 +279,8 @@ internal sealed partial class GroupClient
             next = NextAfter(next);
         return next;
     }
+
+    private string? WhyLacking() => WhyWaits.Length > 0 ? null : _settings.WhyLacking?.Invoke(_group);
 
     private string WhyLate(Call call) =>
         WhyWaits.Length > 0 ? WhyWaits : call.Number == 0 && _whyNoSession.Length > 0 ? _whyNoSession : $"no answer in time{_unreached}";
@@ -353,7 +355,7 @@ internal sealed partial class GroupClient
     /// </remarks>
     private void OnNoQuorum(long number)
     {
-        var why = $"no primary with a quorum can be reached from {_home}";
+        var why = WhyLacking() ?? $"no primary with a quorum can be reached from {_home}";
         if (_registration is { } registration && registration.Number == number)
             DropRegistration();
         foreach (var call in _commands.All.Concat(_reads.Values).Where(c => c.Number == number || c.Number == 0).Concat(_queue).ToList())
@@ -390,6 +392,8 @@ internal sealed partial class GroupClient
         if (call.Number == 0)
             _newReads.Remove(call);
         Remove(call);
+        if (call.SubmittedAt is { } submitted)
+            LongWait.Report(Context.System.EventStream, _group, Now - submitted);
         call.Complete(reply with { IsLossy = _isLossy, SyncsSlowly = _syncsSlowly });
     }
 

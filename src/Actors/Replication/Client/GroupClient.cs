@@ -93,7 +93,9 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
     private TimeSpan Now => _clock.Elapsed;
 
-    private string WhyWaits => _awaitsGate && _whyWaits.Length == 0 ? ContractGate.WhyClosed : _whyWaits;
+    private string WhyWaits => _awaitsGate && _whyWaits.Length == 0 ? _settings.Gate!.Refusal ?? ContractGate.WhyClosed : _whyWaits;
+
+    private bool IsRefused => _awaitsGate && _settings.Gate!.Refusal is not null;
 
     private TimeSpan RetransmitAfter =>
         _settings.MaxRetransmit?.Invoke() is { } limit && limit < _roundTrip.Timeout ? limit : _roundTrip.Timeout;
@@ -197,8 +199,13 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             var complete = Charge(_commandBudget, m.Command, m.Complete);
             var deadline = Deadline(m.Timeout);
             var sendBy = m.IsOperation ? deadline : deadline - ((m.Timeout ?? _settings.RequestTimeout) / 2);
-            _queue.AddLast(
-                new Call(kind, m.Token, m.Command, deadline, complete) { Trace = m.Trace, SendBy = sendBy, AwaitsQuorum = m.AwaitsQuorum });
+            _queue.AddLast(new Call(kind, m.Token, m.Command, deadline, complete)
+            {
+                Trace = m.Trace,
+                SendBy = sendBy,
+                AwaitsQuorum = m.AwaitsQuorum,
+                SubmittedAt = m.IsOperation ? null : deadline - (m.Timeout ?? _settings.RequestTimeout),
+            });
             PumpSoon();
         }
     }

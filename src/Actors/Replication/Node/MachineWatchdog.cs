@@ -51,7 +51,7 @@ internal sealed class MachineWatchdog
         _ticks++;
         if (_ticks != TicksOfHang)
             return null;
-        _hang = FaultOf(ReplicaCondition.CallHangs, "hangs");
+        _hang = Calls.IsOfLibrary ? Starvation() : FaultOf(ReplicaCondition.CallHangs, "hangs");
         return _hang;
     }
 
@@ -85,6 +85,9 @@ internal sealed class MachineWatchdog
         _ticks = 0;
         _hang = null;
     }
+
+    private MachineFault Starvation() =>
+        new(ReplicaCondition.CallHangs, $"{Calls.Call} takes over {TicksOfHang} s: check the node's processor time, memory and disk");
 
     private MachineFault FaultOf(ReplicaCondition condition, string verb) =>
         new(condition, $"the state machine {Calls.Machine} {verb} in {Calls.Call}: deploy corrected code");

@@ -325,6 +325,8 @@ internal sealed partial class ReplicationNode : UntypedActor, IWithTimers
         var nodes = NodesFor(group);
         var home = _groups.ContainsKey(group) && Holds(group) && !_elsewhere.Contains(group) ? _environment.Node : default;
         var settings = _client with { Budget = _environment.RequestBudget?.Calls };
+        if (_environment.Root is { } root)
+            settings = settings with { WhyLacking = root.WhyLacking };
         var props = GroupClient.Props(group, nodes.Nodes, home, _environment.Peers, _environment.Clock, settings);
         Context.Watch(_clients[group] = Context.ActorOf(props, $"c-{group}"));
         if (_environment.IsLarge || nodes.Nodes.Count > GroupClient.FewNodes)

@@ -241,6 +241,8 @@ internal sealed partial class PrimaryBackupReplica : Replica
 
     // ---- Views, in the log ----
 
+    protected override View? LastCommittedView => _views.IsEmpty ? null : _views.Committed;
+
     protected override void OnRecovered(View view, long index) => _views.Recover(index, view);
 
     protected override void OnViewEntry(long index, View view) => _views.Append(index, view);
@@ -253,6 +255,8 @@ internal sealed partial class PrimaryBackupReplica : Replica
         _views.Commit(index);
         if (_views.CommittedIndex != viewBefore)
             _records.NoteCommit();
+        if (_views.CommittedIndex != viewBefore && Standing.IsWatched)
+            PresentStanding().ReportCommit();
     }
 
     protected override void OnDurable()

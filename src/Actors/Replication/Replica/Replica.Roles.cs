@@ -30,6 +30,9 @@ internal abstract partial class Replica
     /// <inheritdoc cref="Standing.IsHandedOver"/>
     protected virtual bool IsHandedOver => false;
 
+    /// <summary>A replica whose views come from the directory knows only committed ones.</summary>
+    protected virtual View? LastCommittedView => View;
+
     private bool IsAloneAsPlanned => _settings.InitialMembers.Count == 1 && View is null or { Members.Count: 1, Learners.Count: 0 };
 
     /// <summary>The role selects the rows of the protocol's message table.</summary>
@@ -61,9 +64,16 @@ internal abstract partial class Replica
     {
         ReportToRoot();
         if (Standing.IsWatched)
-            new Standing(_settings.Id.Name, _environment.Node, _role, Epoch, Leader, [.. View?.Members.Select(m => m.Node) ?? []])
-            { IsHandedOver = IsHandedOver }.Report();
+            PresentStanding().Report();
     }
+
+    protected Standing PresentStanding() => new(_settings.Id.Name, _environment.Node, _role, Epoch, Leader, MembersOf(View))
+    {
+        IsHandedOver = IsHandedOver,
+        CommittedMembers = MembersOf(LastCommittedView),
+    };
+
+    private static NodeId[] MembersOf(View? view) => [.. view?.Members.Select(member => member.Node) ?? []];
 
     protected void ReportToRoot() => _environment.Root?.Note(
         new ReplicaNote(_settings, _role, Epoch, View?.Nodes ?? [], _log.Last, _losses is [.., var loss] ? loss.At.Epoch : Epoch.Zero));

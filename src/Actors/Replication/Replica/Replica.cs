@@ -398,6 +398,7 @@ internal abstract partial class Replica
     {
         var calls = _environment.Calls ?? new CallMonitor();
         calls.Machine = MachineNames.TypeOf(machine).Name;
+        calls.IsOfLibrary = MachineNames.IsOfLibrary(machine);
         calls.Contracts = _environment.Gate;
         calls.Threw += OnMachineThrew;
         calls.Warned += warning => _environment.Exceptions?.Warn(_settings.Id, calls.Machine, warning);

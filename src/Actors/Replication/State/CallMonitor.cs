@@ -18,6 +18,9 @@ internal sealed class CallMonitor
     /// <summary>The name of the state machine's class.</summary>
     public string Machine { get; set; } = "";
 
+    /// <summary>True when that class is the library's, so that an application cannot correct it.</summary>
+    public bool IsOfLibrary { get; set; }
+
     /// <summary>Null on a node that compares no contracts.</summary>
     public ContractGate? Contracts { get; set; }
 

@@ -2,9 +2,11 @@
 
 import { send } from "./api.js";
 import { html, say } from "./dom.js";
+import { once, reveal } from "./focus.js";
 import { element, messageOf, PAGE, PagedTable, PATIENCE } from "./paged.js";
-import { valueOf } from "./value.js";
-import { bytes } from "./words.js";
+import { go, place, select } from "./place.js";
+import { storedValueOf } from "./value.js";
+import { bytes, dateAndTime } from "./words.js";
 
 /** @typedef {{ skipped: boolean, by: string, time: string, reason: string }} Mark */
 /**
@@ -32,30 +34,38 @@ let actor;
 
 element("find-records", HTMLFormElement).addEventListener("submit", event => {
   event.preventDefault();
-  load();
+  search();
 });
-choice.addEventListener("change", load);
+choice.addEventListener("change", search);
 element("records-latest", HTMLButtonElement).addEventListener("click", loadLatest);
 element("mark-cancel", HTMLButtonElement).addEventListener("click", () => dialog.close());
 
 /**
  * @param {string} root The path of the journal.
- * @param {string} id The persistence id.
+ * @param {string} id The persistence id; empty for none.
  * @param {(change: number) => void} onMarked Learns by how many the skipped events have changed.
  */
 export function showActor(root, id, onMarked) {
+  const pane = element("actor", HTMLElement);
   actor = { root, id, onMarked };
-  from.value = "";
+  pane.hidden = !id;
+  if (!id)
+    return;
+  from.value = place("from");
+  select(choice, place("records"));
   say(element("actor-title", HTMLElement), id);
-  element("actor", HTMLElement).hidden = false;
-  load();
+  load().then(() => reveal(pane));
+}
+
+function search() {
+  go({ records: choice.value === "events" ? null : choice.value, from: from.value });
 }
 
 function load() {
   // Payloads come as text, because the browser would round large numbers in JSON.
   const query = { id: actor.id, from: from.value || "0", payloads: "text" };
   const kind = choice.value;
-  records.load({ path: `${actor.root}/${kind}`, query, member: kind, cursor: "from", empty: `There are no such ${kind}.` });
+  return records.load({ path: `${actor.root}/${kind}`, query, member: kind, cursor: "from", empty: `There are no such ${kind}.` });
 }
 
 /** Shows the last page of events, or the newest snapshot. */
@@ -64,7 +74,7 @@ async function loadLatest() {
     const query = new URLSearchParams({ prefix: actor.id, limit: "1" });
     const { ids: [entry] } = await (await send("GET", `${actor.root}/ids?${query}`, { patience: PATIENCE })).json();
     from.value = String(choice.value === "events" ? Math.max(1, entry.highest - PAGE + 1) : entry.snapshot ?? 0);
-    load();
+    search();
   } catch (error) {
     records.fail(error);
   }
@@ -78,12 +88,12 @@ function newRow(record) {
   const manifests = [record.manifest, record.adapterManifest].filter(manifest => manifest).join(" / ");
   const payload = record.payloadText === undefined
     ? html("button", { onclick: () => download(path, id, number) }, `Download ${record.payloadBase64 ? "the bytes" : "the large payload"}`)
-    : valueOf(record.payloadText);
+    : storedValueOf(record.payloadText);
   const change = record.skipped ? "Take back" : "Skip";
   const button = html("button", { "aria-label": `${change}: event ${number}`, onclick: () => askMark(record, path, row) }, change);
   const row = html("tr", { class: record.skipped ? "is-skipped" : null },
     html("th", { scope: "row" }, String(number)),
-    html("td", { class: "soft" }, record.time === null ? "–" : timeOf(record.time)),
+    html("td", { class: "soft" }, record.time === null ? "–" : dateAndTime(record.time)),
     html("td", {},
       html("p", { class: "about" }, manifests, ...record.tags.map(tag => html("span", { class: "tag" }, tag))),
       html("div", { class: "payload" }, payload),
@@ -93,12 +103,9 @@ function newRow(record) {
   return row;
 }
 
-/** @param {string} time In ISO 8601 and UTC. */
-const timeOf = time => time.slice(0, "yyyy-mm-ddThh:mm:ss".length).replace("T", " ");
-
 /** @param {Mark} mark */
 const wordsOf = mark =>
-  `${mark.skipped ? "Skipped" : "Taken back"} by ${mark.by} at ${timeOf(mark.time)}${mark.reason ? `: ${mark.reason}` : ""}`;
+  `${mark.skipped ? "Skipped" : "Taken back"} by ${mark.by} at ${dateAndTime(mark.time)}${mark.reason ? `: ${mark.reason}` : ""}`;
 
 /** A link cannot send the token, so the page fetches the bytes. @param {string} path @param {string} id @param {number} number */
 async function download(path, id, number) {
@@ -123,8 +130,13 @@ function askMark(record, path, row) {
   say(element("mark-save", HTMLElement), skipped ? "Skip" : "Take back");
   say(complaint, "");
   Object.assign(reason, { value: "", required: skipped });
-  dialog.onsubmit = async event => {
+  dialog.onsubmit = event => {
     event.preventDefault();
+    once(element("mark-save", HTMLElement), save);
+  };
+  dialog.showModal();
+
+  async function save() {
     try {
       const query = new URLSearchParams({ id: actor.id, reason: reason.value });
       const { marks } = await (await send(skipped ? "PUT" : "DELETE", `${path}/skipped?${query}`, { patience: PATIENCE })).json();
@@ -136,6 +148,5 @@ function askMark(record, path, row) {
     } catch (error) {
       say(complaint, messageOf(error));
     }
-  };
-  dialog.showModal();
+  }
 }

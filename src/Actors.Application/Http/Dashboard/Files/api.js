@@ -8,12 +8,31 @@ const nodes = [new URL("..", import.meta.url).href.slice(0, -1)];
 let present = 0;
 let token = sessionStorage.getItem(STORED) ?? "";
 let asking = null;
+let stream = null;      // ends the present stream of events
 
 /** Names the other nodes that the page may use. They must be on the same host: the page sends nothing to any other. */
 export function know(urls) {
   for (const url of urls) {
-    if (url && new URL(url).hostname === location.hostname && !nodes.includes(url))
+    if (url && new URL(canonical(url)).hostname === new URL(canonical(location.href)).hostname && !nodes.some(node => isSame(node, url)))
       nodes.push(url);
+  }
+}
+
+const canonical = url => url.replace("//localhost:", "//127.0.0.1:");
+
+const isSame = (one, other) => canonical(one) === canonical(other ?? "");
+
+/** Continues with another node, if one of them reaches most nodes. */
+export async function moveToMajority() {
+  const headers = token ? { Authorization: `Bearer ${token}` } : {};
+  const ask = async node => {
+    const answer = await fetch(`${node}/v1/status`, { headers, signal: AbortSignal.timeout(QUIET), cache: "no-store", redirect: "error" });
+    return answer.ok && !(await answer.json()).minority ? node : Promise.reject(new Error("It is in a minority too."));
+  };
+  const found = await Promise.any(nodes.filter((_, index) => index !== present).map(ask)).catch(() => null);
+  if (found) {
+    present = nodes.indexOf(found);
+    stream?.abort();
   }
 }
 
@@ -21,15 +40,18 @@ export function know(urls) {
 export async function send(method, path, options = {}) {
   for (let tries = 0; ; tries++) {
     let answer;
+    if (isSame(nodes[present], options.avoid))
+      leave(present);
+    const asked = present;
     try {
-      if (nodes[present] === options.avoid)
-        next();
       answer = await request(method, path, { ...options, signal: AbortSignal.timeout(options.patience ?? 5000) });
     } catch (error) {
       // A write may have been applied although no answer came, so it is not sent again.
-      if (method !== "GET" || tries >= nodes.length)
+      if (method !== "GET")
         throw new Error("No node answered. The change may have been made.", { cause: error });
-      next();
+      if (tries >= nodes.length)
+        throw new Error("No node answered.", { cause: error });
+      leave(asked);
       continue;
     }
     if (answer.ok)
@@ -41,7 +63,8 @@ export async function send(method, path, options = {}) {
 /** Calls onEvent(name, data) for everything that the node reports, without an end. Calls onLost() while no node answers. */
 export async function follow(onEvent, onLost, quiet = () => QUIET) {
   for (let failures = 0; ; ) {
-    const silence = new AbortController();
+    const silence = stream = new AbortController();
+    const asked = present;
     let timer = setTimeout(() => silence.abort(), quiet());
     try {
       const answer = await request("GET", "/v1/live", { signal: silence.signal });
@@ -66,7 +89,7 @@ export async function follow(onEvent, onLost, quiet = () => QUIET) {
       // The node has stopped, stands still or cannot be reached.
     }
     clearTimeout(timer);
-    next();
+    leave(asked);
     if (++failures >= nodes.length) {
       onLost();
       await new Promise(resolve => setTimeout(resolve, 500));
@@ -117,6 +140,8 @@ async function complaint(answer) {
   }
 }
 
-function next() {
-  present = (present + 1) % nodes.length;
+/** Continues with the next node, unless another request has left this one already. */
+function leave(node) {
+  if (present === node)
+    present = (present + 1) % nodes.length;
 }

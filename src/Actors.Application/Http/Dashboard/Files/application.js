@@ -4,7 +4,7 @@ import { byId, html, keyed, say, set } from "./dom.js";
 import { usageOf } from "./members.js";
 import { cluster, colour } from "./model.js";
 import { showLines } from "./summary.js";
-import { count, several, time } from "./words.js";
+import { count, several, utc } from "./words.js";
 
 /** @typedef {import("./members.js").Application} Application */
 /** @typedef {import("./members.js").Eviction} Eviction */
@@ -52,8 +52,7 @@ export function showApplication() {
  * @returns {Member[]}
  */
 function withEvicted({ members, evictions }) {
-  /** @type {string[]} */
-  const nodes = cluster.nodes.map((/** @type {{ name: string }} */ node) => node.name);
+  const nodes = cluster.nodes.map(node => node.name);
   const absent = nodes.filter(name => !members.some(member => member.name === name) && evictions.some(each => each.member === name));
   const evicted = absent.map(name => ({ name, status: "evicted", reachable: true, client: false, lease: "", regions: [] }));
   const place = (/** @type {Member} */ member) => nodes.includes(member.name) ? nodes.indexOf(member.name) : nodes.length;
@@ -171,9 +170,8 @@ function showEvictions(evictions) {
   const latest = evictions.slice(-SHOWN_EVICTIONS).reverse();
   const newItem = () => html("li", {}, html("time", {}), html("span", {}));
   keyed(byId("evictions"), latest, indexOf, newItem, (/** @type {HTMLElement} */ item, /** @type {Eviction} */ eviction) => {
-    const at = new Date(eviction.at);
-    const day = at.toDateString() === new Date().toDateString() ? "" : `${at.toDateString()} `;
-    say(item.children[0], day + time(at.getTime()));
+    const [day, today] = [new Date(eviction.at), new Date()].map(date => date.toISOString().split("T")[0]);
+    say(item.children[0], `${day === today ? "" : day} ${utc(Date.parse(eviction.at))}`.trim());
     say(item.children[1], eviction.line);
     set(item.children[1], { "data-tone": eviction.over ? null : "warn" });
   });

@@ -2,15 +2,19 @@
 
 import { send } from "./api.js";
 import { byId, html, isConfirmed, keyed, say } from "./dom.js";
+import { once } from "./focus.js";
 import { leads, serves } from "./model.js";
+import { MoreButton } from "./more.js";
+import { followPlace, go, place } from "./place.js";
 import { choose, shardsOf } from "./groups.js";
 import { valueOf } from "./value.js";
 import { bytes, rate } from "./words.js";
 
 const PAGE = 50;
 
+const more = new MoreButton(byId("more"), byId("keys"));
+
 let space = null;
-let next = null;            // the path of the next page
 let loads = 0;              // only the answer to the latest request for keys is shown
 let edited = null;          // the entry in the dialog; null for a new key
 
@@ -18,10 +22,10 @@ const root = () => `/v1/${space.kind}s/${encodeURIComponent(space.name)}`;
 
 byId("search").addEventListener("submit", event => {
   event.preventDefault();
-  load();
+  go({ keys: byId("prefix").value });
 });
+followPlace(["keys"], () => space && load());
 byId("space").addEventListener("change", event => choose(event.target.selectedOptions[0].space));
-byId("more").addEventListener("click", () => load(next));
 byId("add").addEventListener("click", () => edit(null));
 byId("edit-delete").addEventListener("click", remove);
 byId("edit-cancel").addEventListener("click", () => byId("edit").close());
@@ -43,24 +47,28 @@ export function showData(stores, chosen) {
 
 /** A keyspace may answer with fewer keys than it has, so the page asks until it has the wanted number. */
 async function load(path, wanted = PAGE) {
-  const prefix = byId("prefix").value;
+  const prefix = place("keys");
   const number = ++loads;
-  if (!path)
+  if (!path) {
+    byId("prefix").value = prefix;
     byId("keys").tBodies[0].replaceChildren();      // rows of another space must not be changed in this one
+    more.restart();
+  }
   try {
     const answer = await (await send("GET", path ?? `${root()}/keys?limit=${PAGE}&prefix=${encodeURIComponent(prefix)}`)).json();
     if (number !== loads)
       return;
     const body = byId("keys").tBodies[0];
     body.append(...answer.entries.map(newRow));
-    next = answer.next;
+    const { next } = answer;
     if (next !== null && answer.entries.length < wanted)
       return load(next, wanted - answer.entries.length);
-    byId("more").hidden = next === null;
+    more.offer(next && (() => load(next)));
     say(byId("data-note"), body.rows.length > 0 ? "" : prefix ? `No key begins with “${prefix}”.` : "There are no keys yet.");
     byId("keys").hidden = body.rows.length === 0;
   } catch (error) {
-    say(byId("data-note"), error.message);
+    if (number === loads)
+      more.fail(error.message, () => load(path, wanted));
   }
 }
 
@@ -105,7 +113,9 @@ function remove(event) {
     change("DELETE", edited, { headers: { "If-Match": `"${edited.revision}"` } });
 }
 
-async function change(method, entry, options) {
+const change = (...request) => once(byId("edit").querySelector(".main"), () => sendChange(...request));
+
+async function sendChange(method, entry, options) {
   try {
     await send(method, pathOf(entry), options);
     byId("edit").close();
@@ -129,10 +139,9 @@ function showShards() {
 }
 
 const newShard = shard => html("tr", {}, html("th", { scope: "row" }, shard.name.slice(shard.keyspace.length + 1)), html("td", {}), html("td", { class: "number" }), html("td", { class: "number" }), html("td", { class: "actions" },
-  ...["split", "merge"].map(change => html("button", { "aria-label": `${change} ${shard.name}`, onclick: event => reshape(event.currentTarget, shard, change) }, change === "split" ? "Split" : "Merge"))));
+  ...["split", "merge"].map(change => html("button", { "aria-label": `${change} ${shard.name}`, onclick: event => once(event.currentTarget, () => reshape(shard, change)) }, change === "split" ? "Split" : "Merge"))));
 
-async function reshape(button, shard, change) {
-  button.disabled = true;
+async function reshape(shard, change) {
   say(byId("data-note"), `Keys of ${shard.name} move. Reads and writes continue.`);
   try {
     await send("POST", `/v1/keyspaces/${encodeURIComponent(shard.keyspace)}/shards/${encodeURIComponent(shard.name)}/${change}`, { patience: 120_000 });
@@ -140,5 +149,4 @@ async function reshape(button, shard, change) {
   } catch (error) {
     say(byId("data-note"), error.message);
   }
-  button.disabled = false;
 }

@@ -2,6 +2,7 @@
 
 import { showData } from "./data.js";
 import { showDistributions } from "./distributions.js";
+import { markOldEntity } from "./entities.js";
 import { showJournals } from "./journal.js";
 import { cluster } from "./model.js";
 import { showNodes, showWriter } from "./nodes.js";
@@ -9,7 +10,7 @@ import { showProjections } from "./projections.js";
 import { showTypedSpaces } from "./state.js";
 import { showTime } from "./time.js";
 
-/** @typedef {{ kind: string, name: string, hasKeys?: boolean, isTyped?: boolean }} Space */
+/** @typedef {{ kind: string, name: string, hasKeys?: boolean, isTyped?: boolean, isOwn?: boolean }} Space */
 
 /**
  * @param {Space[]} all
@@ -18,12 +19,13 @@ import { showTime } from "./time.js";
 export function showDetails(all, chosen) {
   const stores = all.filter(space => space.hasKeys);
   const store = chosen?.hasKeys ? chosen : stores[0];
-  showWriter(store);
+  showWriter(store?.isOwn ? undefined : store);
   showNodes();
   showTime();
   showData(stores, store);
   showTypedSpaces(all.filter(space => space.isTyped));
   showJournals(cluster.names);
+  markOldEntity();
   showProjections(cluster.names);
   if (cluster.network)
     showDistributions();

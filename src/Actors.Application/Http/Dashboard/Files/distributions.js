@@ -2,7 +2,9 @@
 
 import { send } from "./api.js";
 import { byId, html, isConfirmed, keyed, say } from "./dom.js";
+import { once } from "./focus.js";
 import { cluster } from "./model.js";
+import { followPlace, go, place } from "./place.js";
 import { list, several } from "./words.js";
 
 const ROOT = "/v1/distributions";
@@ -21,6 +23,12 @@ const hostsOf = distribution => [...String(distribution.settings.hosts ?? "").sp
 const originsOf = ({ settings }) => [...new Set([settings, ...settings.behaviors ?? []].flatMap(block => block.origin ?? []))];
 
 byId("find-distribution").addEventListener("input", draw);
+byId("find-distribution").addEventListener("change", event => go({ distributions: event.target.value }));
+byId("find-distribution").value = place("distributions");
+followPlace(["distributions"], () => {
+  byId("find-distribution").value = place("distributions");
+  draw();
+});
 byId("add-distribution").addEventListener("click", () => edit(null));
 byId("delete-distribution").addEventListener("click", event => isConfirmed(event.target) && change("settings", "DELETE", pathOf(edited)));
 onSubmit("settings", text => change("settings", edited ? "PUT" : "POST", edited ? pathOf(edited) : ROOT, text));
@@ -87,9 +95,10 @@ function onSubmit(id, submit) {
   });
 }
 
-async function change(id, method, path, body) {
+const change = (id, ...request) => once(byId(id).querySelector(".main"), () => sendChange(id, ...request));
+
+async function sendChange(id, method, path, body) {
   const dialog = byId(id);
-  dialog.querySelector(".main").disabled = true;      // a second click would create a second distribution
   say(byId("confirmation"), "");
   try {
     const { edges, warnings = [] } = await (await send(method, `${path}?wait=edges`, { body, patience: PATIENCE })).json();
@@ -105,5 +114,4 @@ async function change(id, method, path, body) {
   } catch (error) {
     say(dialog.querySelector(".bad"), error.message);
   }
-  dialog.querySelector(".main").disabled = false;
 }

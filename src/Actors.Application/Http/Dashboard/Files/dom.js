@@ -2,6 +2,7 @@
 
 const SVG = "http://www.w3.org/2000/svg";
 
+/** @type {(id: string) => HTMLElement} */
 export const byId = id => document.getElementById(id);
 
 export const html = (tag, attributes, ...children) => fill(document.createElement(tag), attributes, children);
@@ -38,13 +39,27 @@ export function isConfirmed(button) {
   return wasAsked;
 }
 
-/** Makes the children of an element match the items. A child stays while its item stays, so it keeps the focus, and changes of it can be animated. */
+/**
+ * Makes the children of an element match the items. A child stays while its item stays, so it keeps the focus, and changes of it can be
+ * animated.
+ * @template Item
+ * @param {any} parent
+ * @param {Iterable<Item>} items
+ * @param {(item: Item, index: number) => unknown} key
+ * @param {(item: Item) => Node} create
+ * @param {(child: any, item: Item) => void} update
+ */
 export function keyed(parent, items, key, create, update) {
   const old = parent.items ?? new Map();
   const now = new Map();
+  const named = [...items].map((item, i) => [key(item, i), item]);
+  const names = new Set(named.map(([name]) => name));
+  for (const [name, child] of old) {
+    if (!names.has(name))
+      child.remove();       // first, because a child that is moved loses the focus
+  }
   let place = parent.firstChild;
-  for (const [i, item] of [...items].entries()) {
-    const name = key(item, i);
+  for (const [name, item] of named) {
     const child = old.get(name) ?? create(item);
     old.delete(name);
     now.set(name, child);

@@ -2,8 +2,12 @@
 
 import { send } from "./api.js";
 import { html, keyed, say, set } from "./dom.js";
-import { element, messageOf, PagedTable } from "./paged.js";
+import { reveal } from "./focus.js";
+import { cluster, isPresent } from "./model.js";
+import { element, messageOf, PagedTable, press } from "./paged.js";
+import { addressWith, followPlace, go, place, select } from "./place.js";
 import { valueOf } from "./value.js";
+import { dateAndTime, utc } from "./words.js";
 
 /** @typedef {{ id: string, lastEvent: number, erased: boolean }} Entry */
 /** @typedef {{ name: string, time: string | null, payload: unknown, context: unknown }} Stored */
@@ -12,6 +16,7 @@ import { valueOf } from "./value.js";
 /**
  * @typedef {object} Entity
  * @property {string | null} node
+ * @property {string} persistenceId
  * @property {string} group
  * @property {unknown} state
  * @property {string | null} failure
@@ -28,72 +33,115 @@ const prefix = element("entity-prefix", HTMLInputElement);
 const note = element("entity-note", HTMLElement);
 const ids = new PagedTable("entity-ids", newRow);
 
-let root = "";              // the path of the journal that has the entities
+let journal = "";           // the one that has the entities
 let reads = 0;              // only the answer to the latest request is shown
+/** The node of the shown entity when it was read, and the line that says so. @type {?{ node: ?string, line: string }} */
+let read = null;
 
 element("find-entities", HTMLFormElement).addEventListener("submit", event => {
   event.preventDefault();
-  loadIds();
+  go({ entities: prefix.value });
 });
-choice.addEventListener("change", () => {
-  element("entity", HTMLElement).hidden = true;
-  loadIds();
-});
+choice.addEventListener("change", () => go({ type: choice.value, entities: prefix.value, entity: null }));
+element("entity-again", HTMLButtonElement).addEventListener("click", show);
+followPlace(["type", "entities"], loadIds);
+followPlace(["type", "entity"], show);
 
 /** Shows this part if one of the journals has entities. @param {string[]} journals */
 export async function showEntities(journals) {
-  for (const journal of journals) {
-    const path = `/v1/journals/${encodeURIComponent(journal)}`;
+  for (const name of journals) {
     /** @type {{ types: string[] }} */
-    const { types } = await (await send("GET", `${path}/entity-types`)).json();
+    const { types } = await (await send("GET", `${pathOf(name)}/entity-types`)).json();
     if (types.length === 0)
       continue;
-    root = path;
+    const isFirst = !journal;
+    journal = name;
     element("entities", HTMLElement).hidden = false;
     keyed(choice, types, String, (/** @type {string} */ type) => html("option", { value: type }, type), () => {});
     loadIds();
+    if (isFirst)
+      show();
     return;
   }
 }
 
+/** A read may replay all events, so the page repeats none by itself. It says when the entity must have moved. */
+export function markOldEntity() {
+  if (!read?.node || cluster.isLost)
+    return;
+  const { node, line } = read;
+  const member = cluster.application?.members.find(each => each.name === node);
+  const isThere = member?.client ? member.reachable : isPresent(node);
+  if (isThere)
+    return;
+  say(note, `This is old, because ${node} has stopped serving since. ${line}`);
+  set(note, { "data-tone": "warn" });
+}
+
+/** @param {string} name */
+const pathOf = name => `/v1/journals/${encodeURIComponent(name)}`;
+
 function loadIds() {
+  if (!journal)
+    return;
+  select(choice, place("type"));
+  prefix.value = place("entities");
   const empty = prefix.value ? `No id begins with “${prefix.value}”.` : "No such entity has stored anything yet.";
-  ids.load({ path: `${root}/entities`, query: { type: choice.value, prefix: prefix.value }, member: "entities", cursor: "after", empty });
+  const query = { type: choice.value, prefix: prefix.value };
+  ids.load({ path: `${pathOf(journal)}/entities`, query, member: "entities", cursor: "after", empty });
 }
 
 /** @param {Entry} entry */
 function newRow(entry) {
-  const type = choice.value;
-  const button = html("button", { "aria-pressed": "false" }, entry.id);
-  button.addEventListener("click", () => {
-    for (const other of ids.body.querySelectorAll("button"))
-      set(other, { "aria-pressed": String(other === button) });
-    show(type, entry.id);
-  });
+  const button = html("button", { "aria-pressed": String(entry.id === place("entity")), onclick: () => go({ entity: entry.id }) }, entry.id);
   const lastEvent = entry.erased ? "erased" : String(entry.lastEvent);
   return html("tr", {}, html("th", { scope: "row" }, button), html("td", { class: "number" }, lastEvent));
 }
 
-/** @param {string} type @param {string} id */
-async function show(type, id) {
+async function show() {
   const number = ++reads;
+  const pane = element("entity", HTMLElement);
   const body = element("entity-body", HTMLElement);
-  element("entity", HTMLElement).hidden = false;
+  const id = place("entity");
+  const type = place("type") || choice.value;
+  read = null;
+  press(ids, id);
+  pane.hidden = !id || !journal;
+  if (pane.hidden)
+    return;
   say(element("entity-title", HTMLElement), `${type} ${id}`);
   say(note, "Reading…");
+  set(note, { "data-tone": null });
   body.replaceChildren();
+  reveal(pane);
   try {
-    const answer = await send("GET", `${root}/entity?${new URLSearchParams({ type, id })}`, { patience: TIMEOUT });
+    const answer = await send("GET", `${pathOf(journal)}/entity?${new URLSearchParams({ type, id })}`, { patience: TIMEOUT });
     /** @type {Entity} */
     const entity = JSON.parse(await answer.text(), keepDigits);
     if (number !== reads)
       return;
-    say(note, `${entity.node ? `Its shard is on ${entity.node}` : "No node has its shard"}. It is stored in the group ${entity.group}.`);
+    const shard = entity.node ? `its shard was on ${entity.node}` : "no node had its shard";
+    read = { node: entity.node, line: `At ${utc(Date.now())}, ${shard}. It is stored in the group ${entity.group}.` };
+    say(note, read.line);
     body.append(...partsOf(entity));
+    reveal(pane);
   } catch (error) {
     if (number === reads)
       say(note, messageOf(error));
   }
+}
+
+/** @param {Entity} entity */
+function linkToEvents({ persistenceId }) {
+  const changes = { journal, actor: persistenceId, records: null, from: null };
+  const link = html("a", { href: addressWith(changes), id: "all-events" }, "All its events");
+  link.addEventListener("click", (/** @type {MouseEvent} */ event) => {
+    if (event.ctrlKey || event.metaKey || event.shiftKey)
+      return;
+    event.preventDefault();
+    go(changes);
+  });
+  return link;
 }
 
 /**
@@ -110,10 +158,11 @@ const partsOf = entity => [
   html("h4", {}, "State"),
   entity.failure ? html("p", { class: "bad" }, `It cannot start: ${entity.failure}`) : jsonOf(entity.state),
   html("h4", {}, "Timers, messages and effects"),
-  tableOf("entity-waiting", ["List", "Sent or due (UTC)", "Item"], entity.waiting.map(rowOfItem), "Nothing waits."),
+  tableOf("entity-waiting", ["List", "Sent or due", "Item"], entity.waiting.map(rowOfItem), "Nothing waits."),
   html("p", { class: "soft" }, entity.remark ?? ""),
   html("h4", {}, "Last events"),
-  tableOf("entity-events", ["Number", "Time (UTC)", "Event"], entity.events.map(rowOfEvent), "It has no event."),
+  tableOf("entity-events", ["Number", "Time", "Event"], entity.events.map(rowOfEvent), "It has no event."),
+  html("p", {}, linkToEvents(entity)),
 ];
 
 /** @param {Waiting} item */
@@ -125,7 +174,7 @@ const rowOfEvent = event => rowOf(JSON.stringify(event.number), event, event.nam
 /** @param {string} head @param {Stored} stored @param {string} about @param {string} trouble */
 const rowOf = (head, stored, about, trouble) => html("tr", {},
   html("th", { scope: "row" }, head),
-  html("td", { class: "soft" }, stored.time?.slice(0, "yyyy-mm-ddThh:mm:ss".length).replace("T", " ") ?? "–"),
+  html("td", { class: "soft" }, stored.time ? dateAndTime(stored.time) : "–"),
   html("td", {},
     html("p", { class: "about" }, stored.context ? `${about}, with the context ${JSON.stringify(stored.context)}` : about),
     jsonOf(stored.payload),

@@ -2,6 +2,7 @@
 
 import { byId, html, keyed, say, set } from "./dom.js";
 import { cluster, healthOf, healthOfBroadcast, healthOfEdge, loadOf } from "./model.js";
+import { go, place } from "./place.js";
 import { count, rate } from "./words.js";
 
 const FEW = 12;     // so many groups have their names on them
@@ -15,6 +16,7 @@ export function spaces() {
     ...control ? [{ kind: "network", name: "CDN" }] : [],
     ...cluster.all.filter(group => !group.keyspace).map(group => ({
       kind: "group", name: group.name, hasKeys: group.keyValue && group.name !== control, isTyped: group.typed,
+      isOwn: group.housekeeping,
     })),
     ...[...keyspaces].map(name => ({ kind: "keyspace", name, hasKeys: shardsOf(name)[0].keyValue, isTyped: shardsOf(name)[0].typed })),
     ...[...cluster.broadcast.keys()].filter(name => name !== control).map(name => ({ kind: "broadcast", name })),
@@ -23,13 +25,14 @@ export function spaces() {
 
 export const shardsOf = keyspace => cluster.all.filter(group => group.keyspace === keyspace);
 
-/** The address of the page names the space that is drawn in full. */
-export const choose = space => location.replace(`#${space.kind}=${encodeURIComponent(space.name)}`);
+/** The address of the page names the space that is drawn in full, by one of these parameters. */
+export const KINDS = ["group", "keyspace", "broadcast", "network"];
+
+export const choose = space => go(Object.fromEntries(KINDS.map(kind => [kind, kind === space.kind ? space.name : null])));
 
 export function chosenOf(all) {
-  const named = new URLSearchParams(location.hash.slice(1));
   const called = name => all.find(space => space.name === name);
-  return all.find(space => named.get(space.kind) === space.name) ?? called(JOURNAL) ?? called("default") ?? all[0];
+  return all.find(space => place(space.kind) === space.name) ?? called(JOURNAL) ?? called("default") ?? all[0];
 }
 
 export function showGroups(all, chosen) {

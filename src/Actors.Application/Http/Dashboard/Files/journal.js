@@ -2,9 +2,10 @@
 
 import { showActor } from "./actor.js";
 import { send } from "./api.js";
-import { html, keyed, say, set } from "./dom.js";
+import { html, keyed, say } from "./dom.js";
 import { showEntities } from "./entities.js";
-import { element, PagedTable } from "./paged.js";
+import { element, PagedTable, press } from "./paged.js";
+import { followPlace, go, place, select } from "./place.js";
 import { count } from "./words.js";
 
 /** @typedef {{ name: string, groups: string[] }} Journal */
@@ -16,21 +17,20 @@ const onlySkipped = element("only-skipped", HTMLInputElement);
 const ids = new PagedTable("ids", newRow);
 
 let groups = "";            // the groups of the cluster when the journals were last read
-/** @type {string | null} */
-let chosen = null;
-/** Changes the count of skipped events in the present row of the chosen id. @type {((change: number) => void) | undefined} */
-let countChosen;
+let hasJournals = false;
+/** Changes the count of skipped events in the present row of an id. @type {Map<string, (change: number) => void>} */
+const counters = new Map();
 
 element("find-ids", HTMLFormElement).addEventListener("submit", event => {
   event.preventDefault();
-  loadJournals();
+  go({ ids: prefix.value });
+  if (!hasJournals)
+    loadJournals();
 });
-onlySkipped.addEventListener("change", loadIds);
-choice.addEventListener("change", () => {
-  chosen = null;
-  element("actor", HTMLElement).hidden = true;
-  loadIds();
-});
+onlySkipped.addEventListener("change", () => go({ ids: prefix.value, skipped: onlySkipped.checked ? "only" : null }));
+choice.addEventListener("change", () => go({ journal: choice.value, actor: null, from: null }));
+followPlace(["journal", "ids", "skipped"], loadIds);
+followPlace(["journal", "actor", "records", "from"], loadActor);
 
 /**
  * Shows this part if the application has a journal. A new journal comes with new groups.
@@ -50,8 +50,11 @@ async function loadJournals() {
     const names = journals.map(journal => journal.name);
     element("journal", HTMLElement).hidden = names.length === 0;
     keyed(choice, names, String, (/** @type {string} */ name) => html("option", {}, name), () => {});
-    if (names.length > 0)
-      loadIds();
+    const isFirst = !hasJournals;
+    hasJournals = names.length > 0;
+    loadIds();
+    if (isFirst)
+      loadActor();
     await showEntities(names);
   } catch (error) {
     groups = "";            // the next event of the node asks again
@@ -61,7 +64,21 @@ async function loadJournals() {
 
 const root = () => `/v1/journals/${encodeURIComponent(choice.value)}`;
 
+function loadActor() {
+  if (!hasJournals)
+    return;
+  select(choice, place("journal"));
+  press(ids, place("actor"));
+  showActor(root(), place("actor"), change => counters.get(place("actor"))?.(change));
+}
+
 function loadIds() {
+  if (!hasJournals)
+    return;
+  select(choice, place("journal"));
+  prefix.value = place("ids");
+  onlySkipped.checked = place("skipped") !== "";
+  counters.clear();
   const empty = onlySkipped.checked ? "No such actor has skipped events."
     : prefix.value ? `No id begins with “${prefix.value}”.`
     : "No actor has stored anything yet.";
@@ -76,16 +93,9 @@ function newRow(entry) {
     entry.skipped += change;
     say(skipped, entry.skipped > 0 ? `${count(entry.skipped)} skipped` : "");
   };
-  const button = html("button", { "aria-pressed": String(entry.id === chosen) }, entry.id);
-  const path = root();
-  button.addEventListener("click", () => {
-    [chosen, countChosen] = [entry.id, countSkipped];
-    for (const other of ids.body.querySelectorAll("button"))
-      set(other, { "aria-pressed": String(other === button) });
-    showActor(path, entry.id, change => countChosen?.(change));
-  });
-  if (entry.id === chosen)
-    countChosen = countSkipped;
+  const open = () => go({ actor: entry.id, from: null });
+  const button = html("button", { "aria-pressed": String(entry.id === place("actor")), onclick: open }, entry.id);
+  counters.set(entry.id, countSkipped);
   countSkipped(0);
   return html("tr", {}, html("th", { scope: "row" }, button, skipped), html("td", { class: "number" }, String(entry.highest)));
 }

@@ -1,14 +1,28 @@
 // Keeps the model up to date. This module runs before the others have loaded, so that the node works on its answer meanwhile.
 
-import { follow, know } from "./api.js";
+import { follow, know, moveToMajority } from "./api.js";
 import { cluster } from "./model.js";
 
-/** Reports "change" after each event of the node, and "lost" while no node answers. */
+const SEARCH_INTERVAL_MS = 1000;
+
+/** Reports "change" after each event of the node, and while no node answers. */
 export const live = new EventTarget();
 
-follow((name, data) => {
+follow((/** @type {string} */ name, /** @type {unknown} */ data) => {
   cluster.take(name, data);
   if (cluster.up && (name === "nodes" || name === "trials"))
-    know(cluster.nodes.map(node => node.http));
+    know([...cluster.nodes, ...cluster.up.nodes].map(node => node.http));
   live.dispatchEvent(new Event("change"));
-}, () => live.dispatchEvent(new Event("lost")), () => 2500 + 5 * cluster.names.length);
+}, () => {
+  cluster.isLost = true;
+  live.dispatchEvent(new Event("change"));
+}, () => 2500 + 5 * cluster.names.length);
+
+// A node that is cut off takes all others for dead.
+(async () => {
+  while (true) {
+    await new Promise(resolve => setTimeout(resolve, SEARCH_INTERVAL_MS));
+    if (cluster.minority && !cluster.isLost)
+      await moveToMajority();
+  }
+})();

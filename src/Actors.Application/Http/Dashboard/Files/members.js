@@ -19,7 +19,6 @@ import { bytes, list } from "./words.js";
  * @property {Region[]} [regions]
  */
 
-const RECORDED_MS = 15 * 60 * 1000;
 const MEASURED_SECONDS = 4;
 const MAX_NAMED = 3;
 
@@ -44,17 +43,6 @@ export function pauseOf(application, silent) {
   if (paused.length === members.length)
     return { tone: "bad", text: "All entities wait" };
   return { tone: "warn", text: `The entities of ${names.length > MAX_NAMED ? `${names.length} members` : list(names)} wait` };
-}
-
-/**
- * The evictions on the time line.
- * @param {?Application} application
- * @returns {{ at: number, kind: string, node: string, text: string }[]}
- */
-export function eventsOf(application) {
-  return (application?.evictions ?? [])
-    .filter(eviction => eviction.over && Date.now() - Date.parse(eviction.at) < RECORDED_MS)
-    .map(eviction => ({ at: Date.parse(eviction.at), kind: "evicted", node: eviction.member, text: eviction.line }));
 }
 
 /**

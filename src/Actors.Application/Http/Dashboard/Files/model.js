@@ -4,16 +4,36 @@ export const leads = role => role === "primary" || role === "head";
 
 export const serves = role => leads(role) || role === "backup" || role === "middle" || role === "tail";
 
+/** A health check that fails. @typedef {{ name: string, status: string, description: string }} Check */
+
+/**
+ * @typedef {{ name: string, http: string, reachable: boolean, state?: string, zone?: string, libraryVersion?: string,
+ *   applicationVersion?: string, freeBytes?: number, volumeBytes?: number, syncMilliseconds?: number }} NodeEntry
+ */
+/** @typedef {{ isRunning: boolean, acknowledged: number, lost: number, repeated: number, longestWait: number, error: string }} Writer */
+/** @typedef {{ nodes: { name: string, state: string, http: string }[], writer: ?Writer }} Up */
+/** @typedef {{ name: string, state: string, traffic: Record<string, number> }} Edge */
+
 export const cluster = {
+  isLost: false,          // true while no node answers
+  heardAt: 0,             // when a node has last answered
+  /** Null while the node that answers reaches most nodes. @type {?{ node: string, line: string }} */
+  minority: null,
+  /** By node. @type {Record<string, Check[]>} */
+  checks: {},
   name: "",
   /** @type {?import("./members.js").Application} */
   application: null,
+  /** @type {NodeEntry[]} */
   nodes: [],              // as in /v1/status
+  /** @type {Record<string, { isCut: boolean, isSlow: boolean }>} */
   trials: {},             // by node: what a person does to it
+  /** @type {Up | null | undefined} */
   up: undefined,          // the 'actors up' that runs the nodes; null when there is none
   names: [],              // of the groups, in order
   groups: new Map(),
   broadcast: new Map(),
+  /** @type {?{ edges: Edge[], control: string }} */
   network: null,          // of a delivery network: its edges as in /v1/edges, and the name of its control group
   rows: new Map(),        // of the time line, by second
   rowNodes: [],
@@ -40,7 +60,11 @@ export const cluster = {
 
   /** Takes an event of /v1/live. */
   take(name, data) {
+    this.isLost = false;
+    this.heardAt = Date.now();
     switch (name) {
+      case "minority": this.minority = data; break;
+      case "checks": this.checks = data; break;
       case "nodes": this.nodes = data; break;
       case "retired": this.retired = data; break;
       case "levels": this.levelWaits = data; break;
@@ -76,6 +100,8 @@ export const colour = node => Math.max(0, cluster.nodes.findIndex(each => each.n
 
 /** The condition of a node: a word for a person, and a tone (good, info, warn, bad, off). */
 export function conditionOf(node) {
+  if (cluster.isLost)
+    return ["unknown", "off"];
   const process = cluster.up?.nodes.find(each => each.name === node.name)?.state;
   const trial = cluster.trials[node.name];
   if (process && process !== "running")

@@ -2,34 +2,50 @@
 
 import { send } from "./api.js";
 import { byId, html, keyed, say, set } from "./dom.js";
+import { once } from "./focus.js";
 import { usageOf } from "./members.js";
 import { cluster, colour, conditionOf, leads, serves } from "./model.js";
+import { messageOf } from "./paged.js";
 import { bytes, count, duration } from "./words.js";
 
-/** What can be done to a node in its present state: the action for the node's process or switches, and the word on the button. */
+/** @typedef {import("./model.js").NodeEntry} NodeEntry */
+/** @typedef {import("./details.js").Space} Space */
+
+/** Where the writer would write. @type {Space | undefined} */
+let writerSpace;
+
+/**
+ * What can be done to a node: the action, the word on its button, and whether it is possible now. Each button keeps its place, so that
+ * the focus stays, and the next key meets no other node.
+ * @param {NodeEntry} node
+ * @returns {[string, string, boolean][]}
+ */
 function actionsOf(node) {
-  const state = cluster.up.nodes.find(each => each.name === node.name)?.state;
+  const state = cluster.up?.nodes.find(each => each.name === node.name)?.state;
   const trial = cluster.trials[node.name];
-  if (state === "paused")
-    return [["resume", "Continue"], ["kill", "Kill"]];
-  if (state !== "running")
-    return [["start", "Start again"]];
-  return [["kill", "Kill"], ["pause", "Pause"], trial?.isCut ? ["mend", "Reconnect"] : ["cut", "Cut off"], trial?.isSlow ? ["fast", "Normal disk"] : ["slow", "Slow disk"]];
+  const isRunning = state === "running";
+  const hasProcess = isRunning || state === "paused";
+  return [
+    hasProcess ? ["kill", "Kill", true] : ["start", "Start again", true],
+    state === "paused" ? ["resume", "Continue", true] : ["pause", "Pause", isRunning],
+    trial?.isCut ? ["mend", "Reconnect", isRunning] : ["cut", "Cut off", isRunning],
+    trial?.isSlow ? ["fast", "Normal disk", isRunning] : ["slow", "Slow disk", isRunning],
+  ];
 }
 
 export function showNodes() {
   const counts = new Map(cluster.nodes.map(node => [node.name, { held: 0, led: 0, size: 0 }]));
-  for (const [{ node, role }, group] of cluster.all.flatMap(group => group.members.map(member => [member, group]))) {
+  for (const { node, role, stateBytes } of cluster.all.flatMap(group => group.members.map(withSizeOf(group)))) {
     const count = counts.get(node);
     if (count && serves(role)) {
       count.held++;
-      count.size += group.stateBytes ?? 0;
+      count.size += stateBytes ?? 0;
     }
     if (count && leads(role))
       count.led++;
   }
   keyed(byId("node-list"), cluster.nodes, node => node.name, newRow, (row, node) => {
-    const { held, led, size } = counts.get(node.name);
+    const { held, led, size } = counts.get(node.name) ?? { held: 0, led: 0, size: 0 };
     const belongs = cluster.all.some(group => group.nodes?.includes(node.name));
     const [condition, tone] = conditionOf(node)[1] === "good" && belongs && !held ? ["runs", "warn"] : conditionOf(node);
     const work = cluster.names.length > 1 && held ? `leads ${led} of ${held} groups` : led ? "leads" : held ? "follows"
@@ -43,14 +59,20 @@ export function showNodes() {
     say(row.querySelector(".usage"), usage && tone !== "off" ? `CPU ${usage.cpu} · memory ${usage.memory}` : "");
     say(row.querySelector(".disk"), diskOf(node));
     say(row.querySelector(".versions"), versionsOf(node));
-    keyed(row.querySelector("menu"), cluster.up ? actionsOf(node) : [], ([action]) => action, ([action, word]) =>
-      html("button", { "aria-label": `${word}: ${node.name}`, class: action === "start" ? "main" : null, onclick: event => act(event.currentTarget, node, action) }, word), () => {});
+    keyed(row.querySelector("menu"), cluster.up ? actionsOf(node) : [], (_, i) => i, newButton, (button, [action, word, isPossible]) => {
+      Object.assign(button, { node, action });
+      set(button, { "aria-label": `${word}: ${node.name}`, "aria-disabled": !isPossible && "true", class: action === "start" && "main" });
+      say(button, word);
+    });
   });
   keyed(byId("level-waits"), cluster.levelWaits, (_, i) => i, () => html("li", {}), say);
   keyed(byId("warnings"), cluster.warnings, (_, i) => i, () => html("li", {}), say);
   keyed(byId("transfers"), cluster.transfers.map(transfer => transfer.line), (_, i) => i, () => html("li", {}), say);
   byId("no-trials").hidden = cluster.up !== null;
 }
+
+/** @type {(group: { stateBytes?: number }) => (member: object) => object} */
+const withSizeOf = ({ stateBytes }) => member => ({ ...member, stateBytes });
 
 /**
  * @param {{libraryVersion?: string, applicationVersion?: string}} node
@@ -69,48 +91,57 @@ function diskOf({ freeBytes, volumeBytes, syncMilliseconds }) {
   return [space, syncMilliseconds && `sync ${duration(syncMilliseconds)}`].filter(Boolean).join(" · ");
 }
 
+/** @param {NodeEntry} node */
 const newRow = node => html("li", {}, html("b", {}, node.name), html("span", { class: "state" }), html("span", { class: "facts soft" }),
   html("span", { class: "usage soft" }), html("span", { class: "disk soft" }), html("span", { class: "versions soft" }),
   html("menu", {}), html("p", { class: "bad", role: "alert" }));
 
-async function act(button, node, action) {
-  const complaint = button.closest("li").lastChild;
+function newButton() {
+  const button = html("button", { onclick: () => once(button, () => act(button)) });
+  return button;
+}
+
+/** @param {HTMLElement & { node: NodeEntry, action: string }} button */
+async function act(button) {
+  const { node, action } = button;
+  const complaint = button.closest("li")?.lastChild;
   say(complaint, "");
-  button.disabled = true;
   try {
     await send("POST", `/v1/up/nodes/${encodeURIComponent(node.name)}?do=${action}`, { avoid: action === "kill" || action === "pause" ? node.http : null });
   } catch (error) {
-    say(complaint, error.message);
+    say(complaint, messageOf(error));
   }
-  button.disabled = false;
 }
 
-/** Shows what the writer has done. It writes to the group or keyspace that the page shows. */
+/**
+ * Shows what the writer has done. It writes to the group or keyspace that the page shows.
+ * @param {Space | undefined} space
+ */
 export function showWriter(space) {
   const root = byId("writer");
   root.hidden = !cluster.up || !space;
   if (root.hidden)
     return;
   if (!root.firstChild) {
-    root.append(html("p", { class: "figure" }), html("p", { class: "soft" }), html("button", { class: "main", id: "write" }));
-    root.lastChild.addEventListener("click", toggle);
+    const button = html("button", { class: "main", id: "write", onclick: () => once(button, toggle) });
+    root.append(html("p", { class: "figure" }), html("p", { class: "soft" }), button);
   }
-  const writer = cluster.up.writer;
+  const writer = cluster.up?.writer;
   const wrong = writer ? [writer.lost && `${count(writer.lost)} lost`, writer.repeated && `${count(writer.repeated)} applied twice`].filter(each => each).join(", ") : "";
   set(root, { "data-tone": !writer ? null : wrong || writer.error ? "bad" : "good" });
   say(root.children[0], writer ? `${count(writer.acknowledged)} writes acknowledged, ${wrong || "none lost"}` : "See that no write is lost");
   say(root.children[1], writer?.error ? `Stopped: ${writer.error}` : writer ? `Each answer is checked. The longest wait was ${duration(writer.longestWait)}.` : "A writer counts up, and checks each answer while you break things.");
   say(root.children[2], writer?.isRunning ? "Stop writing" : "Start writing");
-  root.lastChild.space = space;
+  writerSpace = space;
 }
 
-async function toggle(event) {
-  const button = event.currentTarget;
-  button.disabled = true;
+async function toggle() {
   try {
-    await send(cluster.up.writer?.isRunning ? "DELETE" : "PUT", cluster.up.writer?.isRunning ? "/v1/up/writer" : `/v1/up/writer?${button.space.kind}=${encodeURIComponent(button.space.name)}`);
+    if (cluster.up?.writer?.isRunning)
+      await send("DELETE", "/v1/up/writer");
+    else if (writerSpace)
+      await send("PUT", `/v1/up/writer?${writerSpace.kind}=${encodeURIComponent(writerSpace.name)}`);
   } catch (error) {
-    say(byId("writer").children[1], error.message);
+    say(byId("writer").children[1], messageOf(error));
   }
-  button.disabled = false;
 }

@@ -1,7 +1,8 @@
 // A table that shows a list of a journal page by page.
 
 import { send } from "./api.js";
-import { say } from "./dom.js";
+import { say, set } from "./dom.js";
+import { MoreButton } from "./more.js";
 
 export const PAGE = 50;
 
@@ -33,6 +34,16 @@ export function element(id, type) {
 /** @param {unknown} error */
 export const messageOf = error => error instanceof Error ? error.message : String(error);
 
+/**
+ * Marks the button of a table that has this text as the chosen one.
+ * @param {{ body: HTMLElement }} table
+ * @param {string} text
+ */
+export function press(table, text) {
+  for (const button of table.body.querySelectorAll("button"))
+    set(button, { "aria-pressed": String(button.textContent === text) });
+}
+
 /** @template Item */
 export class PagedTable {
   #table;
@@ -48,7 +59,7 @@ export class PagedTable {
   constructor(id, newRow) {
     this.#table = element(id, HTMLTableElement);
     this.#note = element(`${id}-note`, HTMLElement);
-    this.#more = element(`${id}-more`, HTMLButtonElement);
+    this.#more = new MoreButton(element(`${id}-more`, HTMLButtonElement), this.#table);
     this.#newRow = newRow;
   }
 
@@ -59,7 +70,9 @@ export class PagedTable {
   /** Replaces the rows with the first page of a list. @param {List} list */
   load(list) {
     this.body.replaceChildren();
-    this.#append(list, PAGE);
+    say(this.#note, "");
+    this.#more.restart();
+    return this.#append(list, PAGE);
   }
 
   /** @param {unknown} error */
@@ -71,10 +84,10 @@ export class PagedTable {
    * An answer may have fewer items than were wanted, so this asks until it has them.
    * @param {List} list
    * @param {number} wanted
+   * @returns {Promise<void>}
    */
   async #append(list, wanted) {
     const number = ++this.#loads;
-    this.#more.hidden = true;
     try {
       const query = new URLSearchParams({ ...list.query, limit: String(wanted) });
       const page = await (await send("GET", `${list.path}?${query}`, { patience: PATIENCE })).json();
@@ -86,15 +99,13 @@ export class PagedTable {
       const rest = page.continueWith === null ? null : { ...list, query: { ...list.query, [list.cursor]: String(page.continueWith) } };
       this.#table.hidden = this.body.rows.length === 0;
       say(this.#note, this.#table.hidden && !rest ? list.empty : "");
-      if (rest && items.length < wanted) {
-        this.#append(rest, wanted - items.length);
-      } else if (rest) {
-        this.#more.hidden = false;
-        this.#more.onclick = () => this.#append(rest, PAGE);
-      }
+      if (rest && items.length < wanted)
+        await this.#append(rest, wanted - items.length);
+      else
+        this.#more.offer(rest && (() => this.#append(rest, PAGE)));
     } catch (error) {
       if (number === this.#loads)
-        this.fail(error);
+        this.#more.fail(messageOf(error), () => this.#append(list, wanted));
     }
   }
 }

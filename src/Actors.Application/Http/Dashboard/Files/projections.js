@@ -6,12 +6,13 @@ import { element } from "./paged.js";
 import { age, duration } from "./words.js";
 
 /**
- * @typedef {{ state: string, node: string, lagSeconds: number, isLagUnknown?: boolean, error: string, willRetry?: boolean,
- *   hasMissedEvents?: boolean }} Slice
+ * @typedef {{ state: string, node: string, offset: string, lagSeconds: number, isLagUnknown?: boolean, error: string,
+ *   willRetry?: boolean, hasMissedEvents?: boolean }} Slice
  */
 /** @typedef {{ name: string, source: string, slices: Slice[] }} Projection */
 /** @typedef {{ title: string, source: string, slice: Slice }} Row */
 
+const COLUMNS = ["State", "Node", "Lag", "Position", "Error"];
 const GROUP = "projections";
 const REPORT_INTERVAL_MS = 900;
 
@@ -59,7 +60,7 @@ function rowsOf({ name, source, slices }) {
 /** @param {Row} row */
 function newRow(row) {
   const title = html("th", { scope: "row" }, row.title, html("div", { class: "soft" }));
-  return html("tr", {}, title, html("td", {}), html("td", {}), html("td", {}), html("td", {}));
+  return html("tr", {}, title, ...COLUMNS.map(name => html("td", { "data-column": name })));
 }
 
 /**
@@ -67,12 +68,13 @@ function newRow(row) {
  * @param {Row} row
  */
 function update(shown, { source, slice }) {
-  const [title, state, node, lag, error] = shown.cells;
+  const [title, state, node, lag, position, error] = shown.cells;
   say(title.lastElementChild, source);
   say(state, slice.willRetry ? `${slice.state}, will try again` : slice.state);
   set(state, { "data-tone": TONES[slice.state] ?? "info" });
   say(node, slice.node || "–");
   say(lag, slice.isLagUnknown ? "unknown" : lagOf(slice.lagSeconds));
+  say(position, slice.offset || "start");
   say(error, slice.error);
   set(error, { "data-tone": slice.hasMissedEvents ? "warn" : null });
 }

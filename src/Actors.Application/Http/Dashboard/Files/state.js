@@ -1,9 +1,10 @@
 // What typed state machines have stored: the shard keys of a keyspace, and the collections, messages and timers of one key or group.
 
-import { html, keyed, say, set } from "./dom.js";
-import { element, PagedTable } from "./paged.js";
-import { valueOf } from "./value.js";
-import { bytes } from "./words.js";
+import { html, keyed, say } from "./dom.js";
+import { element, PagedTable, press } from "./paged.js";
+import { followPlace, go, place } from "./place.js";
+import { storedValueOf, valueOf } from "./value.js";
+import { bytes, dateAndTime } from "./words.js";
 
 /** @typedef {{ kind: string, name: string }} Space */
 /** @typedef {{ key?: string, keyBase64?: string }} ShardKey */
@@ -24,19 +25,15 @@ const waiting = new PagedTable("waiting", newWaitingRow);
 
 /** The shard key whose state is shown, as a query. Empty for a group. @type {Record<string, string>} */
 let shown = {};
-let chosenPath = "";
+let hasSpaces = false;
 
-// These requests need the right to operate, and the node logs them. So the page sends none by itself.
+// These requests need the right to operate, and the node logs them. So the page sends them only when its address names a space.
 element("find-state", HTMLFormElement).addEventListener("submit", event => {
   event.preventDefault();
-  if (!isKeyspace())
-    showState(`Group ${choice.selectedOptions[0].text}`, {});
-  else if (typedKey.value)
-    showKey(typedKey.value);
-  else
-    showKeys();
+  go({ state: choice.selectedOptions[0].text, "state-key": isKeyspace() ? typedKey.value : null });
 });
-choice.addEventListener("change", followChoice);
+choice.addEventListener("change", () => go({ state: null, "state-key": null }));
+followPlace(["state", "state-key"], show);
 
 /**
  * Shows this part if the cluster has typed state machines.
@@ -45,7 +42,10 @@ choice.addEventListener("change", followChoice);
 export function showTypedSpaces(spaces) {
   section.hidden = spaces.length === 0;
   keyed(choice, spaces, pathOf, (/** @type {Space} */ space) => html("option", { value: pathOf(space) }, space.name), () => {});
-  followChoice();
+  typedKey.hidden = !isKeyspace();
+  if (spaces.length > 0 && !hasSpaces)
+    show();
+  hasSpaces = spaces.length > 0;
 }
 
 /** @param {Space} space */
@@ -53,24 +53,28 @@ const pathOf = space => `/v1/${space.kind}s/${encodeURIComponent(space.name)}`;
 
 const isKeyspace = () => choice.value.startsWith("/v1/keyspaces/");
 
-function followChoice() {
-  if (choice.value === chosenPath)
-    return;
-  chosenPath = choice.value;
-  keysPane.hidden = true;
-  statePane.hidden = true;
+function show() {
+  const named = [...choice.options].find(option => option.text === place("state"));
+  const key = place("state-key");
+  choice.value = named?.value ?? choice.value;
   typedKey.hidden = !isKeyspace();
+  typedKey.value = key;
+  statePane.hidden = true;
+  keysPane.hidden ||= !named || !isKeyspace();
+  press(shardKeys, key);
+  if (!named)
+    return;
+  if (!isKeyspace())
+    showState(`Group ${named.text}`, {});
+  else if (key)
+    showState(key, { key });
+  else
+    showKeys();
 }
 
 function showKeys() {
   keysPane.hidden = false;
-  shardKeys.load({ path: `${chosenPath}/shard-keys`, query: {}, member: "keys", cursor: "from", empty: "No shard key has data yet." });
-}
-
-/** @param {string} key */
-function showKey(key) {
-  press(shardKeys, null);
-  showState(key, { key });
+  shardKeys.load({ path: `${choice.value}/shard-keys`, query: {}, member: "keys", cursor: "from", empty: "No shard key has data yet." });
 }
 
 /**
@@ -82,8 +86,8 @@ function showState(title, query) {
   statePane.hidden = false;
   itemsPane.hidden = true;
   say(element("state-name", HTMLElement), title);
-  collections.load({ path: `${chosenPath}/state`, query, member: "collections", cursor: "from", empty: "No collection has items." });
-  waiting.load({ path: `${chosenPath}/state/waiting`, query, member: "items", cursor: "from", empty: "No message or timer waits." });
+  collections.load({ path: `${choice.value}/state`, query, member: "collections", cursor: "from", empty: "No collection has items." });
+  waiting.load({ path: `${choice.value}/state/waiting`, query, member: "items", cursor: "from", empty: "No message or timer waits." });
 }
 
 /** @param {Collection} collection */
@@ -91,17 +95,7 @@ function showItems({ kind, name }) {
   itemsPane.hidden = false;
   say(element("items-title", HTMLElement), `Items of the ${kind} ${name}`);
   const query = { ...shown, kind, name };
-  items.load({ path: `${chosenPath}/state/items`, query, member: "items", cursor: "from", empty: "It has no items any more." });
-}
-
-/**
- * Marks one button of a table as the chosen one.
- * @param {{ body: HTMLElement }} table
- * @param {?Element} chosen
- */
-function press(table, chosen) {
-  for (const button of table.body.querySelectorAll("button"))
-    set(button, { "aria-pressed": String(button === chosen) });
+  items.load({ path: `${choice.value}/state/items`, query, member: "items", cursor: "from", empty: "It has no items any more." });
 }
 
 /**
@@ -113,7 +107,7 @@ function newChoice(table, text, open) {
   const button = html("button", { "aria-pressed": "false" }, text || "(empty)");
   button.addEventListener("click", () => {
     open();
-    press(table, button);
+    press(table, button.textContent);
   });
   return button;
 }
@@ -122,14 +116,14 @@ function newChoice(table, text, open) {
  * @param {string | undefined} text
  * @param {string | undefined} base64
  */
-const textOf = (text, base64) => valueOf(text ?? `${base64} (base64)`);
+const textOf = (text, base64) => text === undefined ? valueOf(`${base64} (base64)`) : storedValueOf(text);
 
 /**
  * @param {ShardKey} entry
  * @returns {Node}
  */
 function newKeyRow({ key, keyBase64 }) {
-  const name = key === undefined ? textOf(key, keyBase64) : newChoice(shardKeys, key, () => showKey(key));
+  const name = key === undefined ? textOf(key, keyBase64) : newChoice(shardKeys, key, () => key ? go({ "state-key": key }) : showState(key, { key }));
   return html("tr", {}, html("th", { scope: "row" }, name));
 }
 
@@ -153,7 +147,7 @@ function newItemRow(item) {
 
 /** @param {Waiting} item */
 function newWaitingRow(item) {
-  const time = item.time?.slice(0, 19).replace("T", " ") ?? "";
+  const time = item.time ? dateAndTime(item.time) : "";
   return html("tr", {},
     html("th", { scope: "row" }, item.text), html("td", {}, item.list), html("td", {}, time),
     html("td", { class: "stored" }, textOf(item.command, item.commandBase64)));

@@ -31,7 +31,7 @@ export function showLines(id, lines) {
 function showMargin() {
   const { group, survives } = cluster.weakest ?? { group: "", survives: -1 };
   set(byId("margin"), { "data-tone": survives === 0 ? "warn" : null });
-  say(byId("margin"), survives < 0 ? "" : `The weakest group, ${group}, survives ${several(survives, "more failure")}.`);
+  say(byId("margin"), survives < 0 || cluster.isLost ? "" : `The weakest group, ${group}, survives ${several(survives, "more failure")}.`);
   const lines = cluster.stuck.slice(0, STUCK_SHOWN).map(trouble => trouble.line);
   if (cluster.stuck.length > STUCK_SHOWN)
     lines.push(`and ${count(cluster.stuck.length - STUCK_SHOWN)} more, which 'actors status' lists`);

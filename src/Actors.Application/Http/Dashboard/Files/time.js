@@ -1,9 +1,9 @@
 // The last minutes as three charts on one time line, and below them what happened.
 
 import { byId, html, keyed, say, set, svg } from "./dom.js";
-import { eventsOf } from "./members.js";
 import { cluster, colour, writesOf } from "./model.js";
-import { count, duration, minute, rate, several, time } from "./words.js";
+import { followPlace, go, place } from "./place.js";
+import { count, duration, minute, rate, several, time, utc } from "./words.js";
 
 const LEFT = 2;
 const RIGHT = 56;           // for the numbers of the scales
@@ -13,7 +13,7 @@ const LANES = [
   { name: "Time to commit a write: p50 and p99", height: 90 },
   { name: "Entries that the slowest member lacks", height: 60 },
 ];
-const EVENTS = 40;
+const UNMARKED = ["joined", "waited"];      // kinds of events that the charts leave out
 const SHORTEST = 60;        // seconds that a chart shows, however young the cluster is
 
 let chart = null;
@@ -36,7 +36,8 @@ function newChart() {
   element.append(...lanes, marks, axis, hair);
   root.append(element);
   new ResizeObserver(() => draw()).observe(root);
-  byId("span").addEventListener("change", () => draw());
+  byId("span").addEventListener("change", event => go({ span: event.target.value }));
+  followPlace(["span"], () => draw());
   element.addEventListener("pointermove", event => read(chart.secondAt(event.offsetX)));
   element.addEventListener("pointerleave", () => read(null));
   element.addEventListener("blur", () => read(null));
@@ -57,7 +58,10 @@ function draw() {
   // The second before the last one is complete: the recordings of all nodes have come.
   const to = Math.max(...cluster.rows.keys()) - 1;
   const first = Math.min(...cluster.rows.keys());
-  const span = Math.min(Number(byId("span").querySelector(":checked").value), Math.max(SHORTEST, to - first));
+  const choices = [...byId("span").elements];
+  const chosen = choices.find(choice => choice.value === place("span")) ?? choices[0];
+  chosen.checked = true;
+  const span = Math.min(Number(chosen.value), Math.max(SHORTEST, to - first));
   const from = to - span;
   const x = second => LEFT + (width - LEFT - RIGHT) * (second - from) / span;
   Object.assign(chart, { from, to, x, secondAt: at => Math.round(Math.min(to, from + span * (at - LEFT) / (width - LEFT - RIGHT))) });
@@ -73,7 +77,7 @@ function draw() {
     top += lane.height + TOP;
   });
   drawAxis(top, x, from, to, span);
-  keyed(chart.marks, events().filter(event => event.at / 1000 > from && event.kind !== "joined"), event => event.at + event.text, event => svg("g", {}, svg("line", {}), svg("circle", { r: 4 }), svg("title", {}, event.text)), (mark, event) => {
+  keyed(chart.marks, cluster.events.filter(event => event.at / 1000 > from && !UNMARKED.includes(event.kind)), event => event.at + event.text, event => svg("g", {}, svg("line", {}), svg("circle", { r: 4 }), svg("title", {}, event.text)), (mark, event) => {
     const at = x(event.at / 1000);
     set(mark, { "data-colour": colour(event.node) });
     set(mark.children[0], { x1: at, x2: at, y1: TOP - 4, y2: top });
@@ -160,13 +164,10 @@ function read(second) {
     row.lag === null ? "lag unknown" : `lag ${count(row.lag)}`,
     row.elections > 0 && several(row.elections, "election"), row.kicks > 0 && several(row.kicks, "kick"),
   ];
-  say(byId("reading"), second === null ? "" : [time(1000 * second), ...facts.filter(fact => fact)].join(" · "));
+  say(byId("reading"), second === null ? "" : [utc(1000 * second), ...facts.filter(fact => fact)].join(" · "));
 }
 
-/** What has happened to the groups and to the members, oldest first. */
-const events = () => [...cluster.events, ...eventsOf(cluster.application)].sort((one, other) => one.at - other.at);
-
 function showEvents() {
-  const latest = events().slice(-EVENTS).reverse();
-  keyed(byId("events"), latest, event => event.at + event.text, event => html("li", {}, html("time", {}, time(event.at)), html("span", {}, event.text)), (item, event) => set(item, { "data-colour": colour(event.node) }));
+  const latest = cluster.events.toReversed();
+  keyed(byId("events"), latest, event => event.at + event.text, event => html("li", {}, html("time", {}, utc(event.at)), html("span", {}, event.text)), (item, event) => set(item, { "data-colour": colour(event.node) }));
 }

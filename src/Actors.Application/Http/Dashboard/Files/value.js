@@ -14,6 +14,18 @@ export function valueOf(text) {
   return html("details", { class: "value", ontoggle: fill }, html("summary", {}, `${text.slice(0, LONG)}…`), whole);
 }
 
+/**
+ * As valueOf, for JSON that a serializer has written. Its escapes become their characters, unless these are invisible or end the text.
+ * @param {string} text
+ */
+export function storedValueOf(text) {
+  const readable = (/** @type {string} */ escapes) => {
+    const characters = JSON.parse(`"${escapes}"`);
+    return /["\\\p{C}\p{Z}]/u.test(characters) ? escapes : characters;
+  };
+  return valueOf(/^["[{]/.test(text) ? text.replace(/\\\\|\\ud[89ab][\da-f]{2}\\ud[c-f][\da-f]{2}|\\u[\da-f]{4}/gi, readable) : text);
+}
+
 /** @param {string} text */
 function isJson(text) {
   try {

@@ -17,10 +17,14 @@ export const age = seconds => seconds < 120 ? `${seconds} s` : seconds < 7200 ? 
 
 export const bytes = size => size < 1e3 ? `${size} B` : size < 1e6 ? `${(size / 1e3).toFixed(1)} kB` : size < 1e9 ? `${(size / 1e6).toFixed(1)} MB` : `${(size / 1e9).toFixed(2)} GB`;
 
-export const time = ms => {
-  const date = new Date(ms);
-  return [date.getHours(), date.getMinutes(), date.getSeconds()].map(part => String(part).padStart(2, "0")).join(":");
-};
+/** The time of day. All times of the page are in UTC, as those of the logs and the tool. @type {(ms: number) => string} */
+export const time = ms => new Date(ms).toISOString().slice(11, 19);
+
+/** @type {(ms: number) => string} */
+export const utc = ms => `${time(ms)} UTC`;
+
+/** @type {(iso: string) => string} */
+export const dateAndTime = iso => `${new Date(iso).toISOString().slice(0, 19).replace("T", " ")} UTC`;
 
 export const minute = ms => time(ms).slice(0, 5);
 

@@ -14,11 +14,19 @@ internal sealed record Standing(GroupId Group, NodeId Node, ReplicaRole Role, Ep
     /// <summary>Called on the thread of the replica. The replicas of all nodes in this process share it.</summary>
     public static event Action<Standing>? Changed;
 
+    /// <summary>As <see cref="Changed"/>, when a replica learns that a view in its log is committed.</summary>
+    public static event Action<Standing>? Committed;
+
     /// <summary>True when a call of <see cref="Report"/> reaches anybody.</summary>
     public static bool IsWatched => Changed is not null;
 
     /// <summary>True for a primary that the previous primary has asked to take over.</summary>
     public bool IsHandedOver { get; init; }
 
+    /// <summary>The members of the last view that is known to be committed. A primary that is cut off commits none of its views.</summary>
+    public IReadOnlyList<NodeId> CommittedMembers { get; init; } = Members;
+
     public void Report() => Changed?.Invoke(this);
+
+    public void ReportCommit() => Committed?.Invoke(this);
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection;
@@ -21,16 +22,26 @@ internal sealed class NodeChecks(IServiceProvider services)
 
     private readonly Lock _lock = new();
     private Task _run = Task.CompletedTask;
-    private volatile IReadOnlyList<FailedCheck>? _latest;
+    private long _askedAt;
+    private IReadOnlyList<FailedCheck>? _latest;
+    private IReadOnlyList<FailedCheck>? _lasting;
 
-    /// <summary>Starts a run if one is due, and does not wait for it. Null until the first run has ended.</summary>
+    /// <summary>The checks that have failed twice in a row, so not only during an election. Null until the first run has ended.</summary>
+    /// <remarks>It starts a run if one is due, and does not wait for it.</remarks>
     public IReadOnlyList<FailedCheck>? Latest()
     {
         lock (_lock)
         {
+            if (Stopwatch.GetElapsedTime(_askedAt) > Timeout)
+            {
+                _latest = null;
+                _lasting = null;
+            }
+
+            _askedAt = Stopwatch.GetTimestamp();
             if (_run.IsCompleted)
                 _run = Task.Run(RunAsync);
-            return _latest;
+            return _lasting;
         }
     }
 
@@ -42,6 +53,18 @@ internal sealed class NodeChecks(IServiceProvider services)
 
     private async Task RunAsync()
     {
+        var failed = await CheckAsync();
+        lock (_lock)
+        {
+            _lasting = [.. failed.IntersectBy((_latest ?? failed).Select(check => check.Name), check => check.Name)];
+            _latest = failed;
+        }
+
+        await Task.Delay(Interval);
+    }
+
+    private async Task<IReadOnlyList<FailedCheck>> CheckAsync()
+    {
         // The node's own server has services of its own.
         var system = services.GetService<ActorSystem>();
         var checks = system is null ? null : DependencyResolver.For(system).Resolver.GetService<HealthCheckService>();
@@ -50,17 +73,15 @@ internal sealed class NodeChecks(IServiceProvider services)
         {
             var report = checks is null ? null : await checks.CheckHealthAsync(limit.Token).WaitAsync(limit.Token);
             var failed = report?.Entries.Where(entry => entry.Value.Status is not HealthStatus.Healthy) ?? [];
-            _latest = [.. failed.Select(entry => Describe(entry.Key, entry.Value))];
+            return [.. failed.Select(entry => Describe(entry.Key, entry.Value))];
         }
         catch (OperationCanceledException)
         {
-            _latest = [new FailedCheck("all", nameof(HealthStatus.Degraded), $"the checks have not ended within {Timeout.TotalSeconds} s")];
+            return [new FailedCheck("all", nameof(HealthStatus.Degraded), $"the checks have not ended within {Timeout.TotalSeconds} s")];
         }
         catch (Exception e) when (e is not OutOfMemoryException)        // the constructors of the application's checks run here
         {
-            _latest = [new FailedCheck("all", nameof(HealthStatus.Unhealthy), $"the checks have thrown {e.GetType().Name}")];
+            return [new FailedCheck("all", nameof(HealthStatus.Unhealthy), $"the checks have thrown {e.GetType().Name}")];
         }
-
-        await Task.Delay(Interval);
     }
 }

@@ -128,6 +128,8 @@ function failuresOf(checks) {
   /** @type {Map<string, Failure>} */
   const failures = new Map();
   for (const [node, failed] of Object.entries(checks)) {
+    if (cluster.trials[node]?.isCut)
+      continue;       // the headline names the cause already
     for (const check of failed) {
       const key = `${check.name} ${check.status}`;
       const known = failures.get(key) ?? { ...check, nodes: [] };

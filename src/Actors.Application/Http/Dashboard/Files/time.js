@@ -78,7 +78,7 @@ function draw() {
   });
   drawAxis(top, x, from, to, span);
   keyed(chart.marks, cluster.events.filter(event => event.at / 1000 > from && !UNMARKED.includes(event.kind)), event => event.at + event.text, event => svg("g", {}, svg("line", {}), svg("circle", { r: 4 }), svg("title", {}, event.text)), (mark, event) => {
-    const at = x(event.at / 1000);
+    const at = x(Math.min(to, event.at / 1000));
     set(mark, { "data-colour": colour(event.node) });
     set(mark.children[0], { x1: at, x2: at, y1: TOP - 4, y2: top });
     set(mark.children[1], { cx: at, cy: TOP - 4 });

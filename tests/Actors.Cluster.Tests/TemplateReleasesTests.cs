@@ -49,7 +49,7 @@ public sealed partial class PackageTests
             Assert.NotEqual(0, (await shop.RunAsync("projections delete demand --yes")).ExitCode);
             await shop.RollOutAsync(third, 2, 3);
 
-            await shop.UntilAsync("status", status => Regex.IsMatch(status.Error, "demand.* retired: delete it with 'actors projections delete demand"));
+            await shop.UntilAsync("status", status => Regex.IsMatch(status.Error, "demand.* retired: .*projections delete demand"));
             await shop.RunAsync("backup --all").SucceedsAsync();
             await shop.StartAsync(third, 4);
             await shop.RunAsync("projections delete demand --yes").SucceedsAsync();

@@ -7,6 +7,7 @@ using Akka.Event;
 namespace Actors.Persistence.Monitoring;
 
 /// <summary>Follows each eviction from its verdict until the member's shards can start elsewhere. It works only during that time.</summary>
+/// <param name="events">Gets each verdict, for the history in the dashboard.</param>
 internal sealed class EvictionTracker(
     IHostedNode host, RegionQueries regions, IMembers members, Gates gates, IClock clock, ILoggingAdapter log, EventStream events)
 {
@@ -46,7 +47,7 @@ internal sealed class EvictionTracker(
     {
         var reason = History.Begin(run, name, cause);
         log.Warning("the member {0} is evicted ({1}): its entities and singletons start elsewhere", name, reason);
-        events.Publish(new Eviction(run, name, reason, TimeProvider.System.GetUtcNow(), Seconds: 0, IsOver: false));     // for the dashboard
+        events.Publish(new Eviction(run, name, reason, TimeProvider.System.GetUtcNow(), Seconds: 0, IsOver: false));
         host.Node.Jobs.Start($"follow the eviction of {name}", stop => Task.Run(() => FollowAsync(run, stop), stop));
     }
 

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Hosting.Internal;
 
 namespace Actors;
 
-/// <summary>Holds the log line "Application started" back until the cluster has admitted the process. The start itself does not wait.</summary>
-/// <remarks>Only the <see cref="ConsoleLifetime"/>, which writes that line, gets this view of the host.</remarks>
+/// <summary>Holds the log line "Application started" back until the cluster has admitted the process.</summary>
+/// <remarks>The start does not wait. Only the <see cref="ConsoleLifetime"/>, which writes that line, gets this view of the host.</remarks>
 internal sealed class StartAnnouncement : IHostApplicationLifetime, IDisposable
 {
     /// <summary>A process is admitted only with a quorum, and a script may wait for the line before it starts the next node.</summary>

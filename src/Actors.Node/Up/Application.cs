@@ -15,7 +15,7 @@ internal sealed record Application(string Assembly, string Project, int? WebPort
 {
     public string Folder => Path.GetDirectoryName(Project)!;
 
-    /// <summary>For the later builds of this run. It is beside the usual output, so that the project does not take it for sources.</summary>
+    /// <summary>For the later builds of this run. Beside the usual output, the project does not take them for sources.</summary>
     public string Builds => $"{Path.GetDirectoryName(Assembly)}-up-{Environment.ProcessId}";
 
     /// <summary>Builds a project. The build prints to the terminal by itself.</summary>

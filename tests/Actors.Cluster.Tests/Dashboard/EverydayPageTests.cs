@@ -77,7 +77,8 @@ public sealed class EverydayPageTests(EntityLookTests.Shop shop, ITestOutputHelp
 
             await Expect(page.Locator("#entity .payload").First).ToBeInViewportAsync();
             await Expect(page.Locator("#slices [data-column=Position]").First).ToHaveTextAsync(new Regex(@"\d"));
-            var widths = await page.Locator("#slices td, #entity-events td").EvaluateAllAsync<double[]>("all => all.map(td => td.offsetWidth)");
+            var widths = await page.Locator("#slices td, #entity-events td")
+                .EvaluateAllAsync<double[]>("all => all.map(td => td.offsetWidth)");
             Assert.All(widths, width => Assert.InRange(width, 250, 375));
             Assert.Equal(375, await page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
             await page.KeepPictureAsync("phone");

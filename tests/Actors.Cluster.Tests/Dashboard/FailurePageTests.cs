@@ -68,11 +68,14 @@ public sealed class FailurePageTests(ITestOutputHelper output) : IDisposable
 
         IPage[] pages = [await browser.OpenAsync(up.Urls[1], output), await browser.OpenAsync(up.Urls[2], output)];
         await RealCluster.UntilAsync("both nodes show the same history, with all earlier lines", async () =>
-            await pages[0].HistoryAsync() is var one && one.SequenceEqual(await pages[1].HistoryAsync()) && !before.Except(one).Any() ? one : null);
+        {
+            var (one, other) = (await pages[0].HistoryAsync(), await pages[1].HistoryAsync());
+            return one.SequenceEqual(other) && !before.Except(one).Any() ? one : null;
+        });
     });
 
     [SkippableFact]
-    public Task A_page_at_localhost_outlives_its_node_keeps_the_focus_and_is_marked_as_old_without_nodes() => WithAsync(async (up, browser) =>
+    public Task A_page_at_localhost_outlives_its_node_keeps_the_focus_and_is_old_without_nodes() => WithAsync(async (up, browser) =>
     {
         var page = await browser.OpenAsync(up.Urls[0].Replace("127.0.0.1", "localhost", StringComparison.Ordinal), output);
         List<string> actions = [];

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
 namespace Actors.Cluster.Tests;
@@ -30,7 +29,8 @@ public sealed class TemplateUpTests(ITestOutputHelper output) : IDisposable
         await Expect(page.Locator("#health")).ToHaveTextAsync("All 3 nodes serve");
         await Expect(page.Locator("#writer")).ToBeHiddenAsync();
         await Expect(page.Locator("#entity-note")).ToContainTextAsync("its shard was on n");
-        var owner = int.Parse(Regex.Match((await page.TextContentAsync("#entity-note"))!, @"on n(\d)").Groups[1].Value, CultureInfo.InvariantCulture);
+        var note = (await page.TextContentAsync("#entity-note"))!;
+        var owner = int.Parse(Regex.Match(note, @"on n(\d)").Groups[1].Value, CultureInfo.InvariantCulture);
         var caller = (owner % 3) + 1;
 
         await page.Button($"Pause: n{owner}").ClickAsync();
@@ -72,7 +72,8 @@ public sealed class TemplateUpTests(ITestOutputHelper output) : IDisposable
         Assert.StartsWith("Try PUT", (await SendAsync(3, HttpMethod.Get, "/")).Body, StringComparison.Ordinal);
         await up.WholeAsync();
 
-        Change("Cart.cs", "ItemAdded(string Item)", "ItemAdded([property: System.Text.Json.Serialization.JsonPropertyName(\"Thing\")] string Item)");
+        const string Renamed = """[property: System.Text.Json.Serialization.JsonPropertyName("Thing")]""";
+        Change("Cart.cs", "ItemAdded(string Item)", $"ItemAdded({Renamed} string Item)");
         await RestartAsync(up, "n1").FailsAsync(3, "lacks the stored Item");
 
         var log = await File.ReadAllTextAsync(Directory.GetFiles(_folder.File("data"), "n1.log", SearchOption.AllDirectories).Single());
@@ -127,8 +128,8 @@ public sealed class TemplateUpTests(ITestOutputHelper output) : IDisposable
         var template = Path.Combine(SourceTree.Root, "src/Actors.Templates/Application");
         foreach (var file in Directory.GetFiles(template, "*.cs").Append(Path.Combine(template, "appsettings.json")))
             File.Copy(file, Path.Combine(Project, Path.GetFileName(file)));
-        const string Poisoned = """change.Event is ItemAdded { Item: "poison" } ? throw new FormatException("no poison") : change.Event as""";
-        Change("Demand.cs", "change.Event as", Poisoned);
+        const string Poisoned = """change.Event is ItemAdded { Item: "poison" } ? throw new FormatException("no poison") :""";
+        Change("Demand.cs", "change.Event as", $"{Poisoned} change.Event as");
         await File.WriteAllTextAsync(Path.Combine(Project, "Shop.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>
@@ -147,6 +148,7 @@ public sealed class TemplateUpTests(ITestOutputHelper output) : IDisposable
               </ItemGroup>
             </Project>
             """);
-        await NodeProgram.RunAsync([NodeProgram.DotNet, "build", Project, "--disable-build-servers"], _folder.Path, BuildLimit).SucceedsAsync();
+        await NodeProgram.RunAsync([NodeProgram.DotNet, "build", Project, "--disable-build-servers"], _folder.Path, BuildLimit)
+            .SucceedsAsync();
     }
 }

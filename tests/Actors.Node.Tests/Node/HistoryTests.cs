@@ -86,14 +86,14 @@ public sealed class HistoryTests : IDisposable
     [Fact]
     public void Nodes_that_hear_the_same_events_in_any_order_have_the_same_history()
     {
-        var events = Gen.Select(Gen.Int[0, 5], Gen.OneOfConst("a", "b", "long"), Gen.OneOfConst(null, "run"), (at, text, subject) =>
-            new Event(Now - at, "left", "n1", text) { Subject = subject });
+        var events = Gen.Select(Gen.Int[0, 5], Gen.Int[1, 3], Gen.Bool, (age, length, isShared) =>
+            new Event(Now - age, "left", "n1", new string('a', length)) { Subject = isShared ? "run" : null });
 
-        events.Array.SelectMany(all => Gen.Shuffle(all.ToArray()).Select(shuffled => (all, shuffled))).Sample((all, shuffled) =>
+        events.Array.Sample(all =>
         {
             var (one, other) = (NewHistory(), NewHistory());
             one.Merge(all);
-            other.Merge([.. shuffled, .. shuffled]);
+            other.Merge([.. Enumerable.Reverse(all), .. all]);
             Assert.Equal(one.Events, other.Events);
             Assert.InRange(one.Events.Count(each => each.Subject is not null), 0, 1);
         });

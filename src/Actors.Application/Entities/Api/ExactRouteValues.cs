@@ -29,7 +29,8 @@ internal sealed class ExactRouteValues : MatcherPolicy, IEndpointSelectorPolicy
             if (!candidates.IsValidCandidate(index))
                 continue;
             var values = candidates[index].Values;
-            var ambiguous = ParametersOf(candidates[index].Endpoint).FirstOrDefault(name => values?[name] is string text && text.Contains('%'));
+            var ambiguous = ParametersOf(candidates[index].Endpoint)
+                .FirstOrDefault(name => values?[name] is string text && text.Contains('%'));
             if (ambiguous is not null)
                 candidates.ReplaceEndpoint(index, RefusalOf(ambiguous), values);
         }
@@ -43,12 +44,13 @@ internal sealed class ExactRouteValues : MatcherPolicy, IEndpointSelectorPolicy
             return false;
         var path = target.Split('?')[0];
         var bytes = Encoding.UTF8.GetBytes(path);
-        return path.Contains("%2F", StringComparison.OrdinalIgnoreCase) || !Utf8.IsValid(WebUtility.UrlDecodeToBytes(bytes, 0, bytes.Length));
+        var isText = Utf8.IsValid(WebUtility.UrlDecodeToBytes(bytes, 0, bytes.Length));
+        return !isText || path.Contains("%2F", StringComparison.OrdinalIgnoreCase);
     }
 
     private static Endpoint RefusalOf(string parameter)
     {
-        var line = $"'{parameter}' in the path has an encoded slash, or bytes that are no UTF-8: send such a value in the query or the body";
+        var line = $"'{parameter}' in the path has an encoded slash, or bytes that are no UTF-8: send it in the query or the body";
         return new Endpoint(Results.Problem(line, statusCode: StatusCodes.Status400BadRequest).ExecuteAsync, metadata: null, line);
     }
 

@@ -33,7 +33,8 @@ internal sealed class RefusalLog(ILogger log, TimeProvider time)
             if (count == 0)
                 return;
             log.LogWarning(
-                "{Count} more requests got the status {Status} in {Seconds} s, the last: {Reason}", count, status, Interval.TotalSeconds, reason);
+                "{Count} more requests got the status {Status} in {Seconds} s, the last: {Reason}",
+                count, status, Interval.TotalSeconds, reason);
         }
     }
 

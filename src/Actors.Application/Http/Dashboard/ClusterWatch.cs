@@ -18,7 +18,8 @@ internal sealed record ClusterPicture(
     public ApplicationDocument Application { get; init; } = ApplicationDocument.Empty;
 
     /// <summary>The health checks that fail, by the nodes that have told them.</summary>
-    public IReadOnlyDictionary<string, IReadOnlyList<FailedCheck>> Checks { get; init; } = new Dictionary<string, IReadOnlyList<FailedCheck>>();
+    public IReadOnlyDictionary<string, IReadOnlyList<FailedCheck>> Checks { get; init; } =
+        new Dictionary<string, IReadOnlyList<FailedCheck>>();
 }
 
 /// <summary>
@@ -92,7 +93,8 @@ internal sealed class ClusterWatch(
             up?.State())
         {
             Application = await processes,
-            Checks = recordings.Where(each => each.Recording?.Checks is not null).ToDictionary(each => each.Name, each => each.Recording!.Checks!),
+            Checks = recordings.Where(each => each.Recording?.Checks is not null)
+                .ToDictionary(each => each.Name, each => each.Recording!.Checks!),
         };
     }
 

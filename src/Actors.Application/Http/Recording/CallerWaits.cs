@@ -35,7 +35,7 @@ internal sealed class CallerWaits(string node)
             if (_waits.Count == 0)
                 return null;
             var changes = history.Events.Where(each => each.Kind is not (EventKinds.Waited or EventKinds.Started)).ToList();
-            var during = _waits.Values.Where(wait => changes.Exists(each => each.At >= wait.Start - Margin && each.At <= wait.End + Margin)).ToList();
+            var during = _waits.Values.Where(wait => changes.Exists(change => IsDuring(change, wait))).ToList();
             var isOver = during.TrueForAll(wait => wait.End <= now - Delay);
             foreach (var (second, wait) in _waits.ToList())
             {
@@ -46,6 +46,9 @@ internal sealed class CallerWaits(string node)
             return isOver && during.Count > 0 ? Tell(during.MaxBy(wait => wait.End - wait.Start)) : null;
         }
     }
+
+    private static bool IsDuring(Event change, (long Start, long End) wait) =>
+        change.At >= wait.Start - Margin && change.At <= wait.End + Margin;
 
     private Event Tell((long Start, long End) wait)
     {

@@ -119,7 +119,8 @@ internal sealed class Recorder : IDisposable
         _tickedAt = _time.GetTimestamp();
         if (gap <= LongestTick)
             return;
-        var text = string.Create(CultureInfo.InvariantCulture, $"{_node} runs again, after it was paused or starved for {gap.TotalSeconds:0} s.");
+        var text = string.Create(
+            CultureInfo.InvariantCulture, $"{_node} runs again, after it was paused or starved for {gap.TotalSeconds:0} s.");
         History.Add(EventKinds.Stalled, _node.Value, text);
     }
 

@@ -77,7 +77,8 @@ internal sealed class Story
             { Before.IsNone: true } => $"{became}.",
             { IsHandedOver: true } => $"{became}, because {change.Before} handed over.",
             _ when silence is null => $"{became} in place of {change.Before}.",
-            _ => string.Create(CultureInfo.InvariantCulture, $"{became} in place of {change.Before}, which had been silent for {silence:0.00} s."),
+            _ => string.Create(
+                CultureInfo.InvariantCulture, $"{became} in place of {change.Before}, which had been silent for {silence:0.00} s."),
         });
     }
 

@@ -199,7 +199,8 @@ internal sealed class GroupDiagnosis
     private Trouble NoQuorum()
     {
         var absent = _newest!.Nodes.Except(_answers.Select(replica => replica.Node)).Union(_missing);
-        return Stuck(TroubleKind.NoQuorum, $"has no quorum: bring back {Names(absent)}" + LossAdvice($"; if that is impossible: {Command}"));
+        var advice = LossAdvice($"; if that is impossible: {Command}");
+        return Stuck(TroubleKind.NoQuorum, $"has no quorum: bring back {Names(absent)}{advice}");
     }
 
     private string LossAdvice(string advice) => _isMinority ? "" : advice;

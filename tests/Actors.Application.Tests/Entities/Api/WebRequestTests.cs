@@ -1,6 +1,5 @@
 using System.Net;
 using Actors.Hosting;
-using Actors.Persistence;
 using Actors.Replication.Operations;
 using Actors.TestKit;
 using Microsoft.AspNetCore.Builder;
@@ -63,7 +62,8 @@ public sealed class WebRequestTests
     [Fact]
     public async Task The_asks_of_a_refused_process_fail_with_the_reason()
     {
-        await using var app = new DiaryApp("Production", [], builder => builder.AddActors("diary", DiaryApp.Declare).Services.AddTestNode());
+        await using var app = new DiaryApp("Production", [], builder =>
+            builder.AddActors("diary", DiaryApp.Declare).Services.AddTestNode());
         await app.StartAsync();
         var waiting = app["ann"].Ask(new Knock(), Timeout.InfiniteTimeSpan);
 

@@ -93,7 +93,8 @@ function loadIds() {
 
 /** @param {Entry} entry */
 function newRow(entry) {
-  const button = html("button", { "aria-pressed": String(entry.id === place("entity")), onclick: () => go({ entity: entry.id }) }, entry.id);
+  const open = () => go({ entity: entry.id });
+  const button = html("button", { "aria-pressed": String(entry.id === place("entity")), onclick: open }, entry.id);
   const lastEvent = entry.erased ? "erased" : String(entry.lastEvent);
   return html("tr", {}, html("th", { scope: "row" }, button), html("td", { class: "number" }, lastEvent));
 }

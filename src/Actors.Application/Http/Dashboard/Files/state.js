@@ -72,6 +72,12 @@ function show() {
     showKeys();
 }
 
+/**
+ * In the address, an empty key stands for the list of keys.
+ * @param {string} key
+ */
+const openKey = key => key ? go({ "state-key": key }) : showState(key, { key });
+
 function showKeys() {
   keysPane.hidden = false;
   shardKeys.load({ path: `${choice.value}/shard-keys`, query: {}, member: "keys", cursor: "from", empty: "No shard key has data yet." });
@@ -123,7 +129,7 @@ const textOf = (text, base64) => text === undefined ? valueOf(`${base64} (base64
  * @returns {Node}
  */
 function newKeyRow({ key, keyBase64 }) {
-  const name = key === undefined ? textOf(key, keyBase64) : newChoice(shardKeys, key, () => key ? go({ "state-key": key }) : showState(key, { key }));
+  const name = key === undefined ? textOf(key, keyBase64) : newChoice(shardKeys, key, () => openKey(key));
   return html("tr", {}, html("th", { scope: "row" }, name));
 }
 

@@ -9,6 +9,9 @@ namespace Actors.Cluster.Tests;
 [Collection(nameof(Undisturbed))]
 public sealed class TemplateUpTests(ITestOutputHelper output) : IDisposable
 {
+    /// <summary>A projection tries again for a while before it counts as stopped.</summary>
+    private const int RetriesMs = 180_000;
+
     private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(10);
 
     private readonly Scratch _folder = new();
@@ -50,7 +53,7 @@ public sealed class TemplateUpTests(ITestOutputHelper output) : IDisposable
 
         Assert.Equal(200, (await SendAsync(caller, HttpMethod.Put, "/carts/ann/poison")).Status);
 
-        await Expect(page.Locator("#health")).ToContainTextAsync("is Degraded on");
+        await Expect(page.Locator("#health")).ToContainTextAsync("is Degraded on", new() { Timeout = RetriesMs });
         await Expect(page.Locator("#health")).ToHaveAttributeAsync("data-tone", "warn");
         await Expect(page.Locator("#checks")).ToContainTextAsync("demand");
         await page.KeepPictureAsync("degraded");

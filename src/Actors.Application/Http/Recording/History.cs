@@ -113,7 +113,8 @@ internal sealed class History
     }
 
     private static IEnumerable<Event> InOrder(IEnumerable<Event> events) =>
-        events.OrderBy(each => each.At).ThenBy(each => each.Text, StringComparer.Ordinal);
+        events.OrderBy(each => each.At).ThenBy(each => each.Text, StringComparer.Ordinal)
+            .ThenBy(each => each.Subject, StringComparer.Ordinal);
 
     private static List<Event> Read(string path)
     {

@@ -1,6 +1,5 @@
 using System.Net;
 using Actors.Hosting;
-using Actors.Replication.Operations;
 using Actors.TestKit;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

@@ -40,7 +40,7 @@ internal sealed class AkkaCompletion : IHostedService
         if (services.Any(service => service.ServiceType == typeof(AkkaCompletion)))
             return;
         RefusedStart.AddTo(services.AddNodeServices().AddSingleton<AkkaCompletion>());
-        StartAnnouncement.AddTo(services);
+        StartAnnouncement.AddTo(services.AddPart(parts => parts.Refusal));
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService, AkkaCompletion>(all => all.GetRequiredService<AkkaCompletion>()));
         services.AddOptions<HealthCheckServiceOptions>().Configure<AkkaCompletion>((_, _) => { });
         var system = services.LastOrDefault(service => service.ServiceType == typeof(ActorSystem));

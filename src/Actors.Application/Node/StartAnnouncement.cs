@@ -30,12 +30,13 @@ internal sealed class StartAnnouncement : IHostApplicationLifetime, IDisposable
 
     public CancellationToken ApplicationStopped => _host.ApplicationStopped;
 
+    /// <summary>The services must have the <see cref="RefusedProcess"/>.</summary>
     public static void AddTo(IServiceCollection services)
     {
         var lifetime = services.LastOrDefault(service => service.ServiceType == typeof(IHostLifetime));
         if (lifetime?.ImplementationType != typeof(ConsoleLifetime))
             return;
-        services.AddPart(parts => parts.Refusal).AddSingleton(
+        services.AddSingleton(
             all => new StartAnnouncement(all.GetRequiredService<IHostApplicationLifetime>(), all.GetRequiredService<RefusedProcess>));
         services[services.IndexOf(lifetime)] = ServiceDescriptor.Singleton<IHostLifetime>(
             all => ActivatorUtilities.CreateInstance<ConsoleLifetime>(all, all.GetRequiredService<StartAnnouncement>()));

@@ -11,7 +11,7 @@ public sealed class IndexKeyAttribute : Attribute
     /// <summary>Puts the highest value first.</summary>
     public bool Descending { get; set; }
 
-    /// <summary>Stores the count and the sum for each value of the key up to this part. One read then answers, for any number of rows.</summary>
+    /// <summary>Stores the count and the sum for each value of the key up to this part. One read then answers.</summary>
     public bool Totals { get; set; }
 }
 

@@ -42,6 +42,9 @@ internal static class Program
             case ["club", .. var arguments]:
                 await ErasingClubProgram.RunAsync(arguments);
                 return 0;
+            case ["registry", .. var arguments]:
+                await RegistryProgram.RunAsync(arguments);
+                return 0;
             case ["market", .. var arguments]:
                 await MarketProgram.RunAsync(arguments);
                 return 0;

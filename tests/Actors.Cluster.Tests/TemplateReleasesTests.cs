@@ -9,9 +9,10 @@ public sealed partial class PackageTests
     public async Task The_template_lives_through_three_releases_under_load_and_the_third_restores_a_backup_of_the_first()
     {
         await CreateFromTemplateAsync();
+        TemplateProjection.AddTo(_scratch.File("my-shop"), "my_shop");
         var first = await BuildReleaseAsync("1.0.1");
-        var second = await BuildReleaseAsync("2.0.2", (@"\bDemand\b", "ItemDemand"));
-        var third = await BuildReleaseAsync("3.0.3", (@"\(""demand""\)", @"(""demand-v2"")"));
+        var second = await BuildReleaseAsync("2.0.2", (@"\bTally\b", "ItemTally"), (@"\bDemand\b", "ItemDemand"));
+        var third = await BuildReleaseAsync("3.0.3", (@"\(""tally""\)", @"(""tally-v2"").DeclareRemoved(""tally"")"));
         var backups = _scratch.File("backups").Escaped();
         using var shop = new TemplateCluster($"backup.to = \"{backups}\"");
         (string Id, int Before, int After) backup = default;
@@ -31,7 +32,7 @@ public sealed partial class PackageTests
             {
                 await restored.StartAsync(release, 1, 2, 3);
                 Assert.InRange(await restored.CountAsync(), backup.Before, backup.After + 1);
-                Assert.Equal(release == third, restored.Logs.Contains("group 'demand' is not restored", StringComparison.Ordinal));
+                Assert.Equal(release == third, restored.Logs.Contains("group 'tally' is not restored", StringComparison.Ordinal));
             });
         }
 
@@ -46,13 +47,13 @@ public sealed partial class PackageTests
             await shop.UntilAsync("nodes", nodes => Regex.IsMatch(nodes.Output, @"n1 .*2\.0\.2.*\n.*n2 .*1\.0\.1"));
             await shop.RollOutAsync(second, 2, 3);
             await shop.RollOutAsync(third, 1);
-            Assert.NotEqual(0, (await shop.RunAsync("projections delete demand --yes")).ExitCode);
+            Assert.NotEqual(0, (await shop.RunAsync("projections delete tally --yes")).ExitCode);
             await shop.RollOutAsync(third, 2, 3);
 
-            await shop.UntilAsync("status", status => Regex.IsMatch(status.Error, "demand.* retired: .*projections delete demand"));
+            await shop.UntilAsync("status", status => Regex.IsMatch(status.Error, "tally.* retired: .*projections delete tally"));
             await shop.RunAsync("backup --all").SucceedsAsync();
             await shop.StartAsync(third, 4);
-            await shop.RunAsync("projections delete demand --yes").SucceedsAsync();
+            await shop.RunAsync("projections delete tally --yes").SucceedsAsync();
             await shop.RunAsync("nodes decommission n1").SucceedsAsync();
             await shop.StopAsync(1);
             Assert.DoesNotContain("retired", (await shop.RunAsync("status").SucceedsAsync()).Error, StringComparison.Ordinal);

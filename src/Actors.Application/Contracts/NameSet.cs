@@ -7,7 +7,7 @@ namespace Actors.Contracts;
 
 /// <summary>The names under which one release keeps its data. It finds those that a new name would leave behind.</summary>
 /// <param name="program">Tells the programs of one cluster apart.</param>
-/// <param name="own">Its parts are the names. An entity has its id format, and a state machine has its collections.</param>
+/// <param name="own">Its parts are the names. An entity has its id format, an index its layout, and a machine its collections.</param>
 /// <param name="computed">The further names of the release, which are no constants.</param>
 internal sealed class NameSet(string program, Schema own, IReadOnlySet<string> computed)
 {
@@ -19,6 +19,8 @@ internal sealed class NameSet(string program, Schema own, IReadOnlySet<string> c
     public const string Keyspace = "keyspace";
     public const string Projection = "projection";
     public const string Topic = "topic";
+    public const string Index = "index";
+    public const string Layout = "layout";
     public const string Ids = "ids";
     public const string Collections = "collections";
     public const string IdsOfAnActor = "those-of-the-actor";
@@ -59,7 +61,7 @@ internal sealed class NameSet(string program, Schema own, IReadOnlySet<string> c
         var lines = Compare([.. earlier.Where(part => !IsDeleted(part))], new SchemaPart(RowName, own)).Distinct().ToList();
         return lines.Count == 0 ? null : string.Join("; ", lines);
 
-        bool IsDeleted(SchemaPart part) => part.Schema.Kind is not (Entity or Topic)
+        bool IsDeleted(SchemaPart part) => part.Schema.Kind is not (Entity or Topic or Index)
             && cluster?.DefinitionOf(part.Name, part.Schema.Kind is Keyspace) is { State: not DefinitionState.Live };
     }
 
@@ -86,6 +88,8 @@ internal sealed class NameSet(string program, Schema own, IReadOnlySet<string> c
                 + "give it a [PersistenceId] with the format of the actor's ids",
             Entity => $"the entity '{owner.Name}' has stored under the persistence ids {old.Name}, and would begin empty under "
                 + $"{added.Name}: give it [PersistenceId({former})], or {removal}",
+            Index => $"the index '{owner.Name}' has stored rows of ({old.Name}), and would fail its queries until it has those of "
+                + $"({added.Name}): give it a new [Name], and keep the old index until the new one is ready",
             Collections => $"in '{owner.Name}', {gone}: "
                 + (keep ?? $"mark {KeyedGroup.TextOf(owner.Schema.Type!)} with [FormerName({ChangeSite.Quoted(added.Name)}, {former})]")
                 + $", or {new ChangeSite(owner.Schema.Type!, old.Name).AdviceToGiveUp}",
@@ -113,15 +117,16 @@ internal sealed class NameSet(string program, Schema own, IReadOnlySet<string> c
         var held = IsInFile ? stored : DeclaredSet.In(cluster ?? RootCopy.Empty)
             .Where(set => !set.IsCreated && set.Groups.Any(group => group.Nodes.Contains(node))).Select(set => set.Name);
         var gone = added is null ? [] : stored.Intersect(held).Except(machines).Select(name => PartOf(name, added.Schema.Kind, []));
-        return gone.Concat(own.Parts.Where(part => stored.Contains(part.Name) && part.Schema.Kind is not (Collections or Entity)));
+        return gone.Concat(own.Parts.Where(part => stored.Contains(part.Name) && part.Schema.Kind is not (Collections or Entity or Index)));
     }
 
     private IEnumerable<string> Compare(List<SchemaPart> earlier, SchemaPart owner)
     {
         var parts = owner.Schema.Parts;
         var added = parts.ExceptBy(earlier.Select(KeyOf), KeyOf)
-            .Where(part => part.Schema.Kind is not Collections && part.Name is not IdsOfAnActor);
-        var dropped = earlier.ExceptBy(parts.Select(KeyOf), KeyOf).Where(old => old.Schema.Kind is not Collections && !MayGo(old));
+            .Where(part => part.Schema.Kind is not (Collections or Index) && part.Name is not IdsOfAnActor);
+        var dropped = earlier.ExceptBy(parts.Select(KeyOf), KeyOf)
+            .Where(old => old.Schema.Kind is not (Collections or Index) && !MayGo(old));
         var changes =
             from old in dropped
             let successor = added.FirstOrDefault(part => FamilyOf(part) == FamilyOf(old) || part.Name == old.Name)

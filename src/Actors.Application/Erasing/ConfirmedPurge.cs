@@ -30,7 +30,10 @@ internal sealed class ConfirmedPurge(ClusterNode node, ErasureSurvey survey, IRe
             erasures = await survey.ReadOpenAsync().WaitAsync(stop).ConfigureAwait(false);
             unconfirmed.AddRange(await AwaitHoldersAsync(erasures, stop).ConfigureAwait(false));
             if (erasures.Count > 0)
+            {
+                await survey.ReleaseClaimsAsync(stop).WaitAsync(stop).ConfigureAwait(false);
                 remains = await FindCopiesAsync(erasures.Max(each => each.Open.Time)).WaitAsync(stop).ConfigureAwait(false);
+            }
         }
         catch (OperationFailedException e)
         {

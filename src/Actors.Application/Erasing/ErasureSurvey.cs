@@ -1,5 +1,6 @@
 using Actors.Clustering;
 using Actors.EntityRuntime;
+using Actors.Indexes;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
@@ -83,6 +84,13 @@ internal sealed class ErasureSurvey(ClusterNode node, PluginData journal, IReadO
 
             return holders;
         }
+    }
+
+    /// <summary>Removes the hashes of the unique keys that erased entities had.</summary>
+    public async Task ReleaseClaimsAsync(CancellationToken stop)
+    {
+        if (await journal.FindAsync().ConfigureAwait(false) is { } groups)
+            await ClaimSweeper.SweepAllAsync(groups, stop).ConfigureAwait(false);
     }
 
     /// <summary>Records that no node's file has their data.</summary>

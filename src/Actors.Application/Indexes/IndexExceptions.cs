@@ -10,7 +10,8 @@ internal sealed class KeyTakenException(string index) : Exception($"the key is t
 }
 
 /// <summary>A unique index cannot tell yet whether a key is free, so the commit has stored nothing. Its request must run again.</summary>
-internal sealed class IndexIncompleteException(string index, string why) : Exception($"the unique index '{index}' takes no new key now: {why}")
+internal sealed class IndexIncompleteException(string index, string why)
+    : Exception($"the unique index '{index}' takes no new key now: {why}")
 {
     public static string WhyBelowLevel => $"it needs {VersionNames.Own} on all nodes of the journal";
 

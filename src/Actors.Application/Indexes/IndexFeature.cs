@@ -67,12 +67,15 @@ internal sealed class IndexFeature : NodeFeature
         foreach (var index in All)
         {
             var entity = parts.Plan.Features.OfType<IEntityFeature>().First(feature => feature.Type == index.Owner.Class.Type);
-            var oldest = new OldestMember(host.System, host.Node.Jobs, index.Role, jobs => jobs.Start($"find the journal of {index.Name}", async stop =>
+            var oldest = new OldestMember(host.System, host.Node.Jobs, index.Role, jobs =>
+                jobs.Start($"find the journal of {index.Name}", stop => BeginAsync(jobs, stop)));
+            oldest.Subscribe(furtherRole: entity.Role);
+
+            async Task BeginAsync(Jobs jobs, CancellationToken stop)
             {
                 await gate.Opened.WaitAsync(stop).ConfigureAwait(false);
                 StartJobs(index, host, await host.Journal.Settled.WaitAsync(stop).ConfigureAwait(false), news, jobs);
-            }));
-            oldest.Subscribe(furtherRole: entity.Role);
+            }
         }
     }
 

@@ -25,10 +25,12 @@ internal sealed class IndexGroups(IndexDefinition definition, long code, Journal
     }
 
     /// <summary>Claims need the index in all groups. Any other index comes to a group with its first row.</summary>
-    public Task DeclareAsync(JournalClient group) => definition.UsesClaims ? AlignAsync() : group.Indexes.DeclareAsync(definition, code, epoch: 0);
+    public Task DeclareAsync(JournalClient group) =>
+        definition.UsesClaims ? AlignAsync() : group.Indexes.DeclareAsync(definition, code, epoch: 0);
 
     /// <summary>Empties the index, so that it is built again.</summary>
-    public async Task RebuildAsync() => await DeclareInAllAsync(LastEpochOf(await StatusAsync().ConfigureAwait(false)) + 1).ConfigureAwait(false);
+    public async Task RebuildAsync() =>
+        await DeclareInAllAsync(LastEpochOf(await StatusAsync().ConfigureAwait(false)) + 1).ConfigureAwait(false);
 
     /// <summary>Gives an index with claims the same epoch in all groups. A new one follows any sign that a group has lost claims.</summary>
     /// <exception cref="IndexIncompleteException">A group lacks the level, or another node does the same.</exception>
@@ -52,7 +54,8 @@ internal sealed class IndexGroups(IndexDefinition definition, long code, Journal
     private static bool AreAligned(IndexStatus[] all) =>
         Array.TrueForAll(all, each => each.Index is { MayLackClaims: false } index && index.Epoch == all[0].Index?.Epoch);
 
-    private Task DeclareInAllAsync(long epoch) => Task.WhenAll(groups.Unchecked.Select(group => group.Indexes.DeclareAsync(definition, code, epoch)));
+    private Task DeclareInAllAsync(long epoch) =>
+        Task.WhenAll(groups.Unchecked.Select(group => group.Indexes.DeclareAsync(definition, code, epoch)));
 
     private async Task RequireLevelAsync()
     {

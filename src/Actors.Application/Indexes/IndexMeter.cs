@@ -22,15 +22,16 @@ internal static class IndexMeter
 
     static IndexMeter()
     {
-        Gauge("actors.index.ready", unit: null, index => index.WhyIncomplete(allowsStale: false) is null ? 1 : 0, "1 while an index answers");
+        Gauge("actors.index.ready", unit: null, index => index.WhyIncomplete(allowsStale: false) is null ? 1 : 0, "1 if an index answers");
         Gauge("actors.index.walked", "{entity}", index => index.Walked, "The ids that the last build or refresh of an index has passed");
-        Gauge("actors.index.stale", "{entity}", index => index.Stale + index.Failed, "The entities whose rows are outdated or cannot be made");
+        Gauge("actors.index.stale", "{entity}", index => index.Stale + index.Failed, "The entities with outdated or missing rows");
     }
 
     public static void RecordQuery(string index, bool isAnswered, long start)
     {
         if (Queries.Enabled)
-            Queries.Record(Stopwatch.GetElapsedTime(start).TotalSeconds, new("index", index), new("outcome", isAnswered ? "ok" : "unavailable"));
+            Queries.Record(
+                Stopwatch.GetElapsedTime(start).TotalSeconds, new("index", index), new("outcome", isAnswered ? "ok" : "unavailable"));
     }
 
     public static void CountTaken(string index) => Taken.Add(1, new Tag("index", index));
@@ -41,7 +42,8 @@ internal static class IndexMeter
 
     private static void Gauge(string name, string? unit, Func<IndexState, long> read, string description) => Meter.CreateObservableGauge(
         name,
-        () => States.Values.Select(each => new Measurement<long>(read(each.Index), new("index", each.Index.Definition.Name), new("group", each.Group))),
+        () => States.Values.Select(
+            each => new Measurement<long>(read(each.Index), new("index", each.Index.Definition.Name), new("group", each.Group))),
         unit,
         description);
 }

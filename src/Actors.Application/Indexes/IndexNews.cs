@@ -10,5 +10,6 @@ internal sealed class IndexNews(Jobs jobs)
 {
     private readonly ConcurrentDictionary<JournalClient, JournalNews> _groups = [];
 
-    public JournalNews Of(JournalClient group) => _groups.GetOrAdd(group, static (group, jobs) => new JournalNews(group, jobs, IndexKeys.Catalog), jobs);
+    public JournalNews Of(JournalClient group) =>
+        _groups.GetOrAdd(group, static (group, jobs) => new JournalNews(group, jobs, IndexKeys.Catalog), jobs);
 }

@@ -72,10 +72,15 @@ internal sealed class JournalMachine
 
     public IBacklogRows Rows => new EntityBacklog();
 
-    public bool AddsData(ReadOnlySpan<byte> command) => (JournalRequest)command[0] is not
-        (JournalRequest.DeleteEvents or JournalRequest.DeleteSnapshots or JournalRequest.Found or JournalRequest.ChangeRoster
-            or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents or JournalRequest.DropKeptEvents
-            or JournalRequest.DiscardImport or JournalRequest.ChangeErasures);
+    public bool AddsData(ReadOnlySpan<byte> command) => (JournalRequest)command[0] switch
+    {
+        JournalRequest.DeleteEvents or JournalRequest.DeleteSnapshots or JournalRequest.Found or JournalRequest.ChangeRoster => false,
+        JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents or JournalRequest.DropKeptEvents => false,
+        JournalRequest.DiscardImport or JournalRequest.ChangeErasures => false,
+        JournalRequest.ChangeIndex => command is not [_, (byte)IndexCommand.Drop, ..],
+        JournalRequest.ChangeClaims => command is [_, (byte)ClaimStep.Take or (byte)ClaimStep.Add, ..],     // the first step decides
+        _ => true,
+    };
 
     /// <summary>Projections subscribe to an empty journal too, and must not keep a backup out of it.</summary>
     public bool IsData(byte[] key, IStateReader state) => !key.AsSpan().SequenceEqual(JournalKeys.Subscriptions);
@@ -161,7 +166,9 @@ internal sealed class JournalMachine
             case JournalRequest.NoteWaiter when context.State.Level >= NinthLevel:
                 context.Publish(News, Topics.Encode([Topics.Waiters]));
                 break;
-            case JournalRequest.ChangeIndex when context.State.Level >= TenthLevel: new IndexCommands(context).Apply(ref reader, answer); break;
+            case JournalRequest.ChangeIndex when context.State.Level >= TenthLevel:
+                new IndexCommands(context).Apply(ref reader, answer);
+                break;
             case JournalRequest.ChangeClaims when context.State.Level >= TenthLevel: new Claims(context).Apply(ref reader, answer); break;
             case JournalRequest.ChangeErasures when context.State.Level >= TenthLevel:
                 ErasureLedger.Apply(ref reader, context, answer);
@@ -263,7 +270,7 @@ internal sealed class JournalMachine
     /// <summary>True when a page has no room for an item with <paramref name="next"/> bytes.</summary>
     public static bool IsFull(ByteWriter page, int next) => page.Length > 0 && page.Length + next > PageBytes;
 
-    /// <summary>These commands begin with an id, and may change what it replays to. <see cref="EventWrites"/> tells of its own ids.</summary>
+    /// <summary>These commands begin with an id, and may change its history. <see cref="EventWrites"/> tells of its own ids.</summary>
     private static bool ChangesHistory(JournalRequest request) => request is JournalRequest.DeleteEvents or JournalRequest.SaveSnapshot
         or JournalRequest.DeleteSnapshots or JournalRequest.Skip or JournalRequest.Mark;
 

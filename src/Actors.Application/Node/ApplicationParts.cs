@@ -194,9 +194,12 @@ internal static class ApplicationParts
             var stopping = parts.Services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? parts.End.Ended;
             if (parts.Declared is { IsThinClient: true })
                 return new(() => new GatewayIndex(parts.Router, layout, RegionClient.TimeoutOf(parts.System)), codec, stopping);
-            var index = Array.Find(parts.HostedIndexes, each => each.Layout == layout) ?? throw new ConfigurationException(layout.WhyNotHosted);
+            var index = Array.Find(parts.HostedIndexes, each => each.Layout == layout)
+                ?? throw new ConfigurationException(layout.WhyNotHosted);
             return new(() => parts.IndexAdmin.ReaderOf(index), codec, stopping);
         }
+    }
+
     // Erasures.
     extension(HostParts parts)
     {

@@ -23,7 +23,9 @@ internal static class DeclaredNames
         var names = byConstancy[true]
             .Select(each => NameSet.PartOf(each.Name, each.Kind, each.Kind is NameSet.Entity ? IdsOf(each.Name) : []));
         var collections = machines.DistinctBy(each => each.Name).Select(each => CollectionsOf(each.Name, each.Machine.GetType()));
-        var root = NameSet.PartOf(program, NameSet.Names, names.Concat(collections)).Schema;
+        var indexes = declared.Durable.Values.SelectMany(entity => entity.Class.Indexes).DistinctBy(index => index.Layout.Name)
+            .Select(index => NameSet.PartOf(index.Layout.Name, NameSet.Index, [NameSet.PartOf(index.Layout.Text, NameSet.Layout, [])]));
+        var root = NameSet.PartOf(program, NameSet.Names, [.. names, .. collections, .. indexes]).Schema;
         root.Meant.AddRange(declared.DataNames.Removed);
         return new NameSet(program, root, byConstancy[false].Select(each => each.Name).ToHashSet())
         {

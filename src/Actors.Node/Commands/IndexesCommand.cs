@@ -4,7 +4,7 @@ using Actors.Persistence;
 
 namespace Actors.Node.Commands;
 
-/// <summary><c>actors indexes</c>, with <c>query</c>, <c>count</c>, <c>check</c>, <c>rebuild</c>, <c>leave-out</c> and <c>drop</c>.</summary>
+/// <summary><c>actors indexes</c> and its subcommands.</summary>
 internal static class IndexesCommand
 {
     private const double LongSeconds = 60;
@@ -17,7 +17,8 @@ internal static class IndexesCommand
         command.Add(Query(terminal));
         command.Add(Count(terminal));
         command.Add(Check(terminal));
-        command.Add(Change(terminal, "rebuild", "Empties an index, and builds it again. Its queries fail meanwhile", "is being built again"));
+        command.Add(
+            Change(terminal, "rebuild", "Empties an index, and builds it again. Its queries fail meanwhile", "is being built again"));
         command.Add(LeaveOut(terminal));
         command.Add(Change(terminal, "drop", "Deletes an index that the release no longer has", "is deleted"));
         return command;
@@ -25,7 +26,8 @@ internal static class IndexesCommand
 
     private static Argument<string> Name() => new("NAME") { Description = "The [Name] of the index" };
 
-    private static string NameQuery(ClientContext context, Argument<string> name) => $"name={Uri.EscapeDataString(context.Parsed.GetValue(name)!)}";
+    private static string NameQuery(ClientContext context, Argument<string> name) =>
+        $"name={Uri.EscapeDataString(context.Parsed.GetValue(name)!)}";
 
     private static IEnumerable<string> LinesOf(IReadOnlyList<IndexDocument> indexes) => indexes is [] ? ["there are no indexes"] :
     [
@@ -52,7 +54,8 @@ internal static class IndexesCommand
         var pages = new Pages("rows", "after", rows => TextTable.Lines(
         [
             ["id", "row"],
-            .. rows.Select(string[] (row) => [EscapedText.Escape(row.GetProperty("id").GetString()!), JournalLines.OneLine(row.GetProperty("row"))]),
+            .. rows.Select(
+                string[] (row) => [EscapedText.Escape(row.GetProperty("id").GetString()!), JournalLines.OneLine(row.GetProperty("row"))]),
         ]));
         return JournalCommand.OfJournal(terminal, "query", "Prints rows of an index, in its order", [.. filter.Symbols, .. pages.Options],
             (context, path) => pages.PrintAsync(context, $"{path}/index/rows?{filter.QueryOf(context)}", first: ""), LongSeconds);
@@ -61,7 +64,8 @@ internal static class IndexesCommand
     private static Command Count(Terminal terminal)
     {
         var filter = new Filter();
-        return JournalCommand.OfJournal(terminal, "count", "Prints the number of some rows, and their sum", filter.Symbols, async (context, path) =>
+        const string Description = "Prints the number of some rows, and their sum";
+        return JournalCommand.OfJournal(terminal, "count", Description, filter.Symbols, async (context, path) =>
         {
             var total = (await context.ReadAsync($"{path}/index/total?{filter.QueryOf(context)}")).As<IndexTotalDocument>();
             return terminal.Print($"{TextTable.Number(total.Count)} rows" + (total.Sum is { } sum ? $", with the sum {sum}" : ""));

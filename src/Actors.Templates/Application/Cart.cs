@@ -22,9 +22,17 @@ public union CartEvent(ItemAdded);
 
 /// <summary>Sharding runs each cart on one node, and starts it from its events. A constructor may ask for services.</summary>
 [PersistenceId("cart-{id}")]
-public sealed class Cart : Entity<CartItems>.WithEvents<CartEvent>, IHandles<AddItem, CartItems>, IHandles<GetItems, CartItems>
+public sealed class Cart : Entity<CartItems>.WithEvents<CartEvent>,
+    IHandles<AddItem, CartItems>, IHandles<GetItems, CartItems>, IIndexes<CartItems, Demand>
 {
     protected override CartItems Initial => new([]);
+
+    // An entity may have 256 rows in an index, so a further item is refused.
+    public static void Index(CartItems state, ICollection<Demand> rows)
+    {
+        foreach (var item in state.Items)
+            rows.Add(new Demand(item));
+    }
 
     public CartItems Handle(GetItems request) => State;
 

@@ -106,6 +106,26 @@ public sealed class RenameTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_index_with_another_key_needs_another_name()
+    {
+        await UseAsync(Indexed("by-cents", "IndexKey"), times: 1);
+
+        await RequireRefusedAsync(
+            Indexed("by-cents", "IndexKey(Descending = true)"), "the index 'by-cents' has stored rows of (Cents Integer)");
+
+        await UseAsync(Indexed("richest", "IndexKey(Descending = true)"), times: 2);
+
+        static Assembly Indexed(string name, string key) => Release(
+            "public class Wallet : Entity<Balance>, IHandles<Deposit, long>\n{",
+            $$"""
+            [Name("{{name}}")] public record Row([{{key}}] long Cents);
+            public class Wallet : Entity<Balance>, IHandles<Deposit, long>, IIndexes<Balance, Row>
+            {
+                public static void Index(Balance state, System.Collections.Generic.ICollection<Row> rows) => rows.Add(new(state.Cents));
+            """);
+    }
+
+    [Fact]
     public async Task Another_program_of_the_cluster_may_have_other_names()
     {
         var node = await StartAsync(Release());

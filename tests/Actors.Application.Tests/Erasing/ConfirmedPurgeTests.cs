@@ -33,6 +33,25 @@ public sealed class ConfirmedPurgeTests : ErasureTest
     }
 
     [Fact]
+    public async Task It_removes_the_hash_of_an_erased_unique_key()
+    {
+        var node = await Cluster.StartNodeAsync(Declare);
+        await ResidentAt(node).Ask(new Relocate(NewMarker()));
+        await ResidentAt(node).Ask(new ForgetResident());
+        var admin = HostParts.Of(node.System).IndexAdmin;
+        var index = admin.All.Single().In(admin.Groups!).Definition.Id;
+        Assert.NotEqual(0, await CountReviewsAsync());
+
+        await AdminOf(node).PurgeAsync();
+
+        Assert.Equal(0, await CountReviewsAsync());
+
+        async Task<int> CountReviewsAsync() =>
+            (await Task.WhenAll(admin.Groups!.Unchecked.Select(group => group.Indexes.ReadReviewsAsync(index))))
+                .Sum(page => page.Items.Count);
+    }
+
+    [Fact]
     public async Task It_fails_for_a_projection_that_no_program_has_any_more()
     {
         Hocon = "akka.persistence.journal.replicated.keep-deleted-events = 0";

@@ -18,14 +18,19 @@ namespace Actors.Application.Tests.Erasing;
 [Name("post-stamp")] internal sealed record Stamp(string Text) : IRequest<Residence>;
 [Name("post-card")] internal sealed record PostCard(string Text);
 
+[Name("by-address"), UniqueIndex] internal sealed record ByAddress([IndexKey(Totals = true)] string Address);
+
 internal sealed record Registration(string Id, string? Address);
 
 internal sealed record AddressOf(string Id) : IQuery<string>;
 
 /// <summary>Puts an address into the place that its request names.</summary>
 internal sealed class Resident(Entities<PostOffice> offices) : Entity<Residence, Relocated>, IResident,
-    IHandlesAsync<Relocate, Residence>, IHandles<ForgetResident, Residence>, IHandles<Where, Residence>, IHandles<PostCard>
+    IHandlesAsync<Relocate, Residence>, IHandles<ForgetResident, Residence>, IHandles<Where, Residence>, IHandles<PostCard>,
+    IIndexes<Residence, ByAddress>
 {
+    public static void Index(Residence state, ICollection<ByAddress> rows) => rows.Add(new(state.Address));
+
     public async Task<Residence> HandleAsync(Relocate request)
     {
         switch (request.Path)

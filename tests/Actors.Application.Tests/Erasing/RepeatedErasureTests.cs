@@ -28,6 +28,7 @@ public sealed class RepeatedErasureTests : ErasureTest
         await StartAsync($"""restore-backup = "{point}", restore-undo-erasures = ["residents|bob"]""");
 
         Assert.Equal(["", "bob", "cy"], await AddressesAsync());
+        Assert.Equal(["bob", "cy"], (await _node.Get<EntityIndex<ByAddress>>().PageAsync(10)).Items.Select(item => item.Id));
         await CatchUpAsync(_node);
         Assert.Equal("", await _node.Get<TypedGroup<Registration, bool>>().QueryAsync(new AddressOf("ann")));
         Assert.Empty((await AdminOf(_node).PurgeAsync()).Remains);

@@ -4,7 +4,8 @@ namespace Actors.Application.Tests.Indexes;
 
 /// <summary>The state, the request and the event of a customer.</summary>
 [Name("customer")]
-internal sealed record Customer(string? Mail = null, string City = "", int Score = 0, long Cents = 0, string Tags = "") : IRequest<Customer>;
+internal sealed record Customer(string? Mail = null, string City = "", int Score = 0, long Cents = 0, string Tags = "")
+    : IRequest<Customer>;
 
 [Name("show-customer")] internal sealed record ShowCustomer : IRequest<Customer>;
 
@@ -26,7 +27,8 @@ internal sealed record ByCity([IndexKey(Totals = true)] string City, [IndexKey(D
 /// <summary>The release without indexes.</summary>
 [PersistenceId("customer-{id}")]
 internal class PlainCustomer : Entity<Customer>,
-    IHandles<Customer, Customer>, IHandles<ShowCustomer, Customer>, IHandles<ForgetCustomer, Customer>, IHandles<IntroduceCustomer, Customer>
+    IHandles<Customer, Customer>, IHandles<ShowCustomer, Customer>, IHandles<ForgetCustomer, Customer>,
+    IHandles<IntroduceCustomer, Customer>
 {
     public Customer Handle(ShowCustomer request) => State;
 

@@ -45,7 +45,8 @@ public sealed class IndexMistakeTests : IndexTest
         string[] refused =
         [
             $"Rome?after={cursor}", $"Oslo?after={Base64Url.EncodeToString(changed)}", $"Oslo?after={cursor[..^1]}", "Oslo?after=%21",
-            $"Oslo?after={(await Cities.PageAsync(1)).Next}", $"Oslo?after={(await Tags.Where(row => row.Tag == "Oslo").PageAsync(1)).Next}",
+            $"Oslo?after={(await Cities.PageAsync(1)).Next}",
+            $"Oslo?after={(await Tags.Where(row => row.Tag == "Oslo").PageAsync(1)).Next}",
             new string('x', 2_000),
         ];
 
@@ -61,7 +62,8 @@ public sealed class IndexMistakeTests : IndexTest
         Groups = 2;
         await StartAsync<IndexedCustomer>();
         var tags = string.Join(' ', Enumerable.Repeat("x", 256));
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(each => Of($"c{each:00}").Ask(new Customer(City: new string('y', 90), Tags: tags))));
+        await Task.WhenAll(
+            Enumerable.Range(0, 20).Select(each => Of($"c{each:00}").Ask(new Customer(City: new string('y', 90), Tags: tags))));
 
         var page = await Tags.Where(row => row.Tag == "x").PageAsync(1_000);
 
@@ -80,13 +82,15 @@ public sealed class IndexMistakeTests : IndexTest
             row => row.Score == 1, row => row.Cents == 1, row => row.City == "a" || row.City == "b", row => row.City != "a",
             row => row.City.Contains('a'), row => row.City.Length == 1, row => row.City.StartsWith('a') && row.Score == 1,
             row => row.City.StartsWith("a", StringComparison.OrdinalIgnoreCase), row => row.City == "a" && row.Score > 1.5,
-            row => row.City == "a" && row.Score > row.Cents, row => row.City == "a" && (byte)row.Score == 1, row => !row.City.StartsWith('a'),
+            row => row.City == "a" && row.Score > row.Cents, row => row.City == "a" && (byte)row.Score == 1,
+            row => !row.City.StartsWith('a'),
             row => row.City == "a" && row.Score + 1 == 2, row => true,
         ];
         var layout = IndexLayout.Of(typeof(ByCity));
 
         Assert.All(conditions, condition =>
-            Assert.Contains("'by-city'", Assert.Throws<NotSupportedException>(() => new KeyFilter(layout, [.. WhereParser.Parse(layout, condition)])).Message));
+            Assert.Contains("'by-city'", Assert.Throws<NotSupportedException>(
+                () => new KeyFilter(layout, [.. WhereParser.Parse(layout, condition)])).Message));
     }
 
     [Fact]

@@ -118,11 +118,13 @@ public sealed class IndexOracleTests : IndexTest, IDisposable
         Assert.Equal(rows, await AllAsync(query, row => $"{row.City}|{row.Score}|{row.Cents}"));
         var total = Query($"select count(*), coalesce(sum(cents), 0) from customers where {sql}", city, low, high);
         Assert.Equal(total[0], $"{await query.CountAsync()}|{await query.SumAsync()}");
-        var tagged = Query("select id, tag, city from tags join customers using (id) where substr(tag, 1, length($0)) = $0 order by tag, id", text);
+        var tagged =
+            Query("select id, tag, city from tags join customers using (id) where substr(tag, 1, length($0)) = $0 order by tag, id", text);
         Assert.Equal(tagged, await AllAsync(Tags.Where(row => row.Tag.StartsWith(text)), row => $"{row.Tag}|{row.City}"));
         var holder = await Mails.FindAsync(row => row.Mail == mail);
         Assert.Equal(Query("select id from customers where mail = $0", mail).SingleOrDefault(), holder?.Id);
-        Assert.Equal(Query("select id from customers where mail is null order by id"), await IdsAsync(Mails.Where(row => row.Mail == null)));
+        Assert.Equal(
+            Query("select id from customers where mail is null order by id"), await IdsAsync(Mails.Where(row => row.Mail == null)));
     }
 
     private async Task<List<string>> AllAsync<TRow>(EntityIndex<TRow> query, Func<TRow, string> show)

@@ -25,13 +25,15 @@ public sealed class IndexReleaseTests : IndexTest
         Groups = groups;
         await StartAsync<PlainCustomer>();
         await ForEachAsync(1_200, each => new Customer($"m{each}", "old", Cents: 1));
-        await Task.WhenAll(Enumerable.Range(0, 250).Select(each => Of("long").Ask(new Customer(City: "old", Cents: 1, Tags: new string('x', 900)))));
+        await Task.WhenAll(
+            Enumerable.Range(0, 250).Select(each => Of("long").Ask(new Customer(City: "old", Cents: 1, Tags: new string('x', 900)))));
 
         await StartAsync<IndexedCustomer>();
         await ForEachAsync(600, each => new Customer($"m{each}", "new", Cents: 2));
         await ReadyAsync();
 
-        Assert.Equal((601, 1_200), (await Cities.Where(row => row.City == "old").CountAsync(), await Cities.Where(row => row.City == "new").SumAsync()));
+        Assert.Equal(601, await Cities.Where(row => row.City == "old").CountAsync());
+        Assert.Equal(1_200, await Cities.Where(row => row.City == "new").SumAsync());
         Assert.Empty(await CheckAsync());
         var taken = await Assert.ThrowsAsync<OperationFailedException>(() => Of("new").Ask(new Customer("m1199")));
         Assert.Equal("by-mail", taken.TakenIndex);
@@ -129,14 +131,16 @@ public sealed class IndexReleaseTests : IndexTest
     public async Task A_group_that_goes_back_alone_gets_the_claims_of_the_other_ones_again()
     {
         var repository = await FillAndBackUpAsync(firstOnly: 5);
-        var earlier = new RestoreOptions { Selection = new(BackupScope.Group, Journal.Names[1]), Backup = (await repository.ListAsync())[0].Id };
+        var earlier =
+            new RestoreOptions { Selection = new(BackupScope.Group, Journal.Names[1]), Backup = (await repository.ListAsync())[0].Id };
         await App.System.GetClusterAdmin().BackupAsync(repository, new BackupOptions());
         var lost = Enumerable.Range(5, 15).Where(each => Journal.IndexOf($"customer-c{each}") == 1).ToList();
 
         Node = SettingsIn("second");
         await StartAsync<IndexedCustomer>();
         await App.System.GetClusterAdmin().RestoreAsync(repository, earlier);
-        await App.System.GetClusterAdmin().RestoreAsync(repository, new RestoreOptions { Selection = new(BackupScope.Group, Journal.Names[0]) });
+        await App.System.GetClusterAdmin().RestoreAsync(
+            repository, new RestoreOptions { Selection = new(BackupScope.Group, Journal.Names[0]) });
 
         foreach (var each in lost)
             await Of($"c{each}").Ask(new Customer($"m{each}"));
@@ -147,7 +151,8 @@ public sealed class IndexReleaseTests : IndexTest
     private string[] SettingsIn(string name) => DiaryApp.NodeSettings(0, Ports.Free(1), Path.Combine(_folder.FullName, name));
 
     private Task ForEachAsync(int count, Func<int, Customer> customer) =>
-        Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 50 }, async (each, stop) => await Of($"c{each}").Ask(customer(each), stop));
+        Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 50 }, async (each, stop) =>
+            await Of($"c{each}").Ask(customer(each), stop));
 
     private async Task<List<string>> CitiesAsync() => [.. (await Cities.PageAsync(10)).Items.Select(item => item.Row.City)];
 
@@ -168,6 +173,7 @@ public sealed class IndexReleaseTests : IndexTest
     {
         Assert.Equal(20, await Mails.CountAsync());
         foreach (var each in Enumerable.Range(0, 20))
-            Assert.Equal("by-mail", (await Assert.ThrowsAsync<OperationFailedException>(() => Of("rival").Ask(new Customer($"m{each}")))).TakenIndex);
+            Assert.Equal("by-mail", (await Assert.ThrowsAsync<OperationFailedException>(() => Of("rival").Ask(new Customer($"m{each}"))))
+                .TakenIndex);
     }
 }

@@ -42,7 +42,8 @@ public sealed class KeyOrderTests
             row => row.IsOpen && row.Day == day && row.Seats == null, row => row.IsOpen && row.Day == day && row.Seats == few + 300,
             row => row.IsOpen && row.Day == day && row.Day == DayOfWeek.Friday,
         ];
-        var rows = Gen.Select(Gen.Bool, Gen.Enum<DayOfWeek>(), Gen.Byte[0, 50].Nullable(), (open, each, seats) => new Mixed(open, each, seats));
+        var rows =
+            Gen.Select(Gen.Bool, Gen.Enum<DayOfWeek>(), Gen.Byte[0, 50].Nullable(), (open, each, seats) => new Mixed(open, each, seats));
 
         Gen.Select(AnyOf(conditions), rows)
             .Sample((condition, row) => Assert.Equal(condition.Compile(preferInterpretation: true)(row), Chooses(condition, row)));
@@ -53,7 +54,8 @@ public sealed class KeyOrderTests
     private static void Require<T>(Gen<T> values) where T : struct
     {
         ExpressionType[] comparisons =
-            [ExpressionType.Equal, ExpressionType.LessThan, ExpressionType.LessThanOrEqual, ExpressionType.GreaterThan, ExpressionType.GreaterThanOrEqual];
+            [ExpressionType.Equal, ExpressionType.LessThan, ExpressionType.LessThanOrEqual,
+                ExpressionType.GreaterThan, ExpressionType.GreaterThanOrEqual];
         Gen.Select(values.Nullable(), values.Nullable(), Gen.Bool, AnyOf(comparisons)).Sample((value, other, isSame, comparison) =>
         {
             RequireFor(new Rising<T>(value), isSame ? value : other, comparison);

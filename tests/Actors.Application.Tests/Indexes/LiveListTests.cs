@@ -46,7 +46,8 @@ public sealed class LiveListTests : FrontEndTest
 
         Assert.Equal(45, await client.Get<EntityIndex<ByCity>>().SumAsync());
         Assert.Equal(1_000, (await client.Get<EntityIndex<ByTag>>().PageAsync(1_000)).Items.Count);
-        Assert.Equal("by-mail", (await Assert.ThrowsAsync<OperationFailedException>(() => customers["x"].Ask(new Customer("m1")))).TakenIndex);
+        Assert.Equal(
+            "by-mail", (await Assert.ThrowsAsync<OperationFailedException>(() => customers["x"].Ask(new Customer("m1")))).TakenIndex);
     }
 
     private static async Task<string> NextAsync(IAsyncEnumerator<IndexPage<ByCity>> pages)

@@ -1,3 +1,4 @@
+using Actors.Indexes;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
@@ -39,8 +40,10 @@ public sealed class UniqueKeyTests : IndexTest
         var tries = Enumerable.Range(0, 60).Select(each => Record.ExceptionAsync(() => Of($"c{each}").Ask(new Customer($"m{each % 6}"))));
         var failures = await Task.WhenAll(tries);
 
-        Assert.All(failures.OfType<Exception>(), failure => Assert.Equal("by-mail", Assert.IsType<OperationFailedException>(failure).TakenIndex));
-        var winners = failures.Index().Where(each => each.Item is null).OrderBy(each => each.Index % 6).Select(each => $"c{each.Index}").ToList();
+        Assert.All(
+            failures.OfType<Exception>(), failure => Assert.Equal("by-mail", Assert.IsType<OperationFailedException>(failure).TakenIndex));
+        var winners =
+            failures.Index().Where(each => each.Item is null).OrderBy(each => each.Index % 6).Select(each => $"c{each.Index}").ToList();
         Assert.Equal(6, winners.Count);
         Assert.Equal(winners, await IdsAsync(Mails));
     }
@@ -70,7 +73,8 @@ public sealed class UniqueKeyTests : IndexTest
 
         await Of("ann").Ask(new IntroduceCustomer("bob", new Customer("a")));
 
-        await Eventually.TrueAsync("it has returned", async () => (await Of("ann").Ask(new ShowCustomer())).Tags.EndsWith("'by-mail'", StringComparison.Ordinal));
+        await Eventually.TrueAsync(
+            "it has returned", async () => (await Of("ann").Ask(new ShowCustomer())).Tags.EndsWith("'by-mail'", StringComparison.Ordinal));
         Assert.Equal(["ann"], await IdsAsync(Mails));
     }
 
@@ -79,17 +83,19 @@ public sealed class UniqueKeyTests : IndexTest
     {
         Groups = groups;
         await StartAsync<PlainCustomer>();
-        await Task.WhenAll(Of("ann").Ask(new Customer("a")), Of("bob").Ask(new Customer("A")), Of("x").Ask(new Customer()), Of("y").Ask(new Customer()));
+        await Task.WhenAll(
+            Of("ann").Ask(new Customer("a")), Of("bob").Ask(new Customer("A")), Of("x").Ask(new Customer()), Of("y").Ask(new Customer()));
         await StartAsync<IndexedCustomer>();
         await ReadyAsync();
 
         Assert.Equal([new IndexFinding("bob", "has the same key as 'ann'")], (await DescribeAsync("by-mail")).Findings);
         Assert.Equal(HealthStatus.Degraded, (await HealthAsync()).Status);
-        Assert.Contains("'ann' and 'bob'", (await Assert.ThrowsAsync<InvalidOperationException>(() => Mails.FindAsync(row => row.Mail == "A"))).Message);
+        Assert.Contains("'ann' and 'bob'", (await Assert.ThrowsAsync<InvalidOperationException>(
+            () => Mails.FindAsync(row => row.Mail == "A"))).Message);
         await Of("bob").Ask(new Customer("A", "Rome"));
         await Of("cy").Ask(new Customer("c"));
         await Of("ann").Ask(new Customer("b"));
-        await Admin.SweepAsync(CancellationToken.None);
+        await ClaimSweeper.SweepAllAsync(Journal, CancellationToken.None);
         Assert.Equal("by-mail", (await Assert.ThrowsAsync<OperationFailedException>(() => Of("cy").Ask(new Customer("a")))).TakenIndex);
         await Of("bob").Ask(new ForgetCustomer());
         await Of("cy").Ask(new Customer("a"));
@@ -124,14 +130,15 @@ public sealed class UniqueKeyTests : IndexTest
             await Of(id).Ask(new Customer(mail));
         await Of("cy").Ask(new ForgetCustomer());
 
-        await Admin.SweepAsync(CancellationToken.None);
+        await ClaimSweeper.SweepAllAsync(Journal, CancellationToken.None);
 
         List<string> claimed = [];
         foreach (var mail in "ABCD")
         {
             var index = Hosted("by-mail");
             var key = index.RowsOf(new Customer($"{mail}"), Journal, mayFail: false).Rows[0].Key;
-            var pages = Journal.Unchecked.Select(group => group.Indexes.ReadClaimsAsync(Claim.Of(index.In(Journal).Definition, key, []), from: []));
+            var pages =
+                Journal.Unchecked.Select(group => group.Indexes.ReadClaimsAsync(Claim.Of(index.In(Journal).Definition, key, []), from: []));
             claimed.AddRange((await Task.WhenAll(pages)).SelectMany(page => page.Items).Select(_ => $"{mail}"));
         }
 

@@ -4,6 +4,7 @@ using Actors.Hosting.Projections;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
+using Actors.Persistence.IndexStore;
 using Actors.Persistence.Projections;
 using Actors.Typed;
 using Akka.Actor;
@@ -31,6 +32,7 @@ public sealed class StoredRecordsTests
                 .. await RosterAsync(), .. await FifthLevelAsync(), .. await SubscriptionsAsync(), .. await RecoveriesAsync(),
                 .. await KeptRangeAsync(), .. await BatchPartsAsync(), .. await RestAsync(), .. await ImportAsync(),
                 .. await SecondImportAsync(), .. await EntitiesAsync(), .. await ParcelMarksAsync(), .. await AliasesAsync(),
+                .. await IndexesAsync(usesClaims: false), .. await IndexesAsync(usesClaims: true),
             ]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
@@ -196,6 +198,26 @@ public sealed class StoredRecordsTests
         await journal.Entities.CommitAsync("a", commit);
         var parked = new Parcel(ParcelKind.Timer, Bytes(2)) { Text = "fee", FirstId = new RequestId(Time: 1, 2) };
         return [Line("commit of an entity with an alias", group.Commands[0]), Line("parcel that was parked", parked.Encode())];
+    }
+
+    private static async Task<IEnumerable<string>> IndexesAsync(bool usesClaims)
+    {
+        var group = new AppliedGroup(new JournalMachine()) { HasWallTime = true };
+        group.RaiseLevel(JournalMachine.TenthLevel);
+        var journal = new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(1));
+        var index = new IndexDefinition("by-mail", layout: 7, new IdFormat("users", Prefix: "u-", Suffix: ""), usesClaims);
+        await journal.WriteAsync("u-a", 1, [(Bytes(3), [])]);
+        await journal.Indexes.DeclareAsync(index, code: 5, epoch: 1);
+        var state = (await journal.Indexes.StatusAsync(index)).Index!;
+        var row = new EncodedRow { Key = [2, 9, 0], Value = Bytes(2), Amount = 4, FirstPart = 3, Counted = [3], IsUnique = true };
+        row.IsClaimed = usesClaims;
+        var rows = new RowSet { Index = index.Id, Code = 5, Rows = [row], Epoch = 1 };
+        if (usesClaims)
+            await journal.Indexes.TakeStepAsync(ClaimStep.Add, Claim.Of(index, row.Key, "u-a"u8.ToArray()));
+        await journal.Indexes.BuildAsync(
+            state, [new BuiltRows("u-a"u8.ToArray(), Version: 0, rows)], new WalkStep(From: [], To: null, Ids: 1));
+        await journal.WriteAsync("u-a", 2, [(Bytes(3), [])]);
+        return Records(usesClaims ? "journal with claims" : "journal with an index", group);
     }
 
     private static async Task<IEnumerable<string>> BatchPartsAsync()

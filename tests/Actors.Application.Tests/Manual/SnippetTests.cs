@@ -78,6 +78,7 @@ public sealed partial class SnippetTests
     [InlineData("docs/develop/embedding.md", "Actors.Hosting.Http Microsoft.AspNetCore.Builder")]
     [InlineData("docs/develop/entities.md", "Xunit")]
     [InlineData("docs/develop/front-ends.md")]
+    [InlineData("docs/develop/indexes.md", "Microsoft.AspNetCore.Builder Xunit")]
     [InlineData("docs/develop/key-value.md")]
     [InlineData("docs/develop/keyspaces.md")]
     [InlineData("docs/develop/messages-and-timers.md")]

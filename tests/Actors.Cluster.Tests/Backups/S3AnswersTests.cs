@@ -79,7 +79,7 @@ public sealed class S3AnswersTests : IAsyncLifetime
         });
         using var target = await StartAsync("s3://backups/shop");
 
-        var line = await new BackupRepository(target).Target.WhyDeletedFilesStayAsync(default);
+        var line = await BackupAdvice.OnVersionsAsync(target);
 
         Assert.Equal(advice is null, line is null);
         Assert.Contains(advice ?? "", line ?? "");

@@ -55,7 +55,7 @@ public sealed class TemplateUpTests(ITestOutputHelper output) : IDisposable
 
         await Expect(page.Locator("#health")).ToContainTextAsync("is Degraded on", new() { Timeout = RetriesMs });
         await Expect(page.Locator("#health")).ToHaveAttributeAsync("data-tone", "warn");
-        await Expect(page.Locator("#checks")).ToContainTextAsync("demand");
+        await Expect(page.Locator("#checks")).ToContainTextAsync("tally");
         await page.KeepPictureAsync("degraded");
         await page.ClickAsync("#checks >> text=Show projections");
         await Expect(page.Locator("#slices >> text=no poison")).ToBeInViewportAsync();
@@ -131,8 +131,7 @@ public sealed class TemplateUpTests(ITestOutputHelper output) : IDisposable
         var template = Path.Combine(SourceTree.Root, "src/Actors.Templates/Application");
         foreach (var file in Directory.GetFiles(template, "*.cs").Append(Path.Combine(template, "appsettings.json")))
             File.Copy(file, Path.Combine(Project, Path.GetFileName(file)));
-        const string Poisoned = """change.Event is ItemAdded { Item: "poison" } ? throw new FormatException("no poison") :""";
-        Change("Demand.cs", "change.Event as", $"{Poisoned} change.Event as");
+        TemplateProjection.AddTo(Project, "AppNamespace");
         await File.WriteAllTextAsync(Path.Combine(Project, "Shop.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>

@@ -111,17 +111,19 @@ internal sealed class TemplateCluster(string settings) : IDisposable
         }
     }
 
-    /// <summary>Counts the carts with tea, up to the first one without it. The read model must reach the same number.</summary>
+    /// <summary>Counts the carts with tea, up to the first one without it. The index and the projection must agree.</summary>
     public async Task<int> CountAsync()
     {
         var carts = 0;
         while ((await GetAsync($"/carts/{carts}")).GetProperty("items").GetArrayLength() == 1)
             carts++;
-        await RealCluster.UntilAsync($"the read model has {carts} carts", async () => await DemandAsync() >= carts ? "" : null);
-        Assert.Equal(carts, await DemandAsync());
+        await RealCluster.UntilAsync($"the read model has {carts} carts", async () => await TallyAsync() >= carts ? "" : null);
+        Assert.Equal((carts, carts), (await TallyAsync(), await CartsAtAsync("/demand/tea")));
         return carts;
 
-        async Task<int> DemandAsync() => (await GetAsync("/demand/tea")).GetProperty("carts").GetInt32();
+        Task<int> TallyAsync() => CartsAtAsync(TemplateProjection.Route);
+
+        async Task<int> CartsAtAsync(string path) => (await GetAsync(path)).GetProperty("carts").GetInt32();
     }
 
     /// <summary>Runs a test, and then kills the nodes. A failure prints the status and the logs.</summary>
@@ -138,6 +140,8 @@ internal sealed class TemplateCluster(string settings) : IDisposable
             throw;
         }
     }
+
+    public void Kill(int node) => _nodes[node].Kill();
 
     public void Kill() => _nodes.Values.Where(node => node.IsRunning).ToList().ForEach(node => node.Kill());
 

@@ -6,7 +6,7 @@ namespace Actors.Cluster.Tests;
 [Collection(nameof(Undisturbed))]
 public sealed class ReleasedEntityTests(ITestOutputHelper output) : IDisposable
 {
-    private const int CurrentLevel = 9;
+    private const int CurrentLevel = 10;
 
     /// <summary>So each wallet gets a snapshot from both versions.</summary>
     private const int Credits = 40;

@@ -51,7 +51,7 @@ public sealed class ReleasedShopTests(ReleasedShopBuild build, ITestOutputHelper
     }
 
     [LongFact]
-    public async Task The_template_of_today_continues_with_the_carts_and_the_projection_of_the_released_one()
+    public async Task The_template_of_today_continues_with_the_carts_of_the_released_one_and_builds_its_index()
     {
         await TemplateBuild.BuildAsync();
         using var shop = new ReleasedShop([NodeProgram.DotNet, "exec", TemplateBuild.Program], _folder, count: 3, "", "", output);

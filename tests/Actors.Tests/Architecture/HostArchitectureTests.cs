@@ -36,20 +36,20 @@ public sealed partial class HostArchitectureTests
         ],
         ["Projections"] = ["Entities", "Entities/Store", "Journal", "Members", "Node", "PersistentActors"],
         ["Effects"] = ["Entities", "Entities/Store", "Journal"],
-        ["Erasing"] = ["CodeChecks", "Entities", "Entities/Store", "Journal", "Members", "Projections", "Topics"],
+        ["Erasing"] = ["CodeChecks", "Entities", "Entities/Store", "Indexes", "Journal", "Members", "Projections", "Topics"],
         ["Topics"] = ["Entities", "NamedTypes"],
-        ["Contracts"] = ["CodeChecks", "Entities", "NamedTypes", "Topics"],
+        ["Contracts"] = ["CodeChecks", "Entities", "Indexes", "NamedTypes", "Topics"],
         ["Backups"] = ["Http"],
     };
 
     /// <summary>Akka creates these classes, or a public method of theirs gets only the actor system.</summary>
     private static readonly string[] Borders =
     [
-        "AkkaCompletion", "ContractFile", "DeliveryReceiver", "DeliverySender", "Entities", "EntityIndex", "FailoverPlugin", "GatedMailbox",
-        "HeldJoins", "HostLogger", "HostParts", "MemoryTransport", "NodeServices", "PlanHosting", "PluginClient", "ProjectionHosting", "RefusedPeers",
-        "ReliableLinksHosting", "RepeatingAsk", "ReplicatedJournal", "ReplicatedLease", "ReplicatedReadJournal", "ReplicatedSnapshotStore",
-        "ReplicationConnection", "ReplicationHosting", "ReplicationProbes", "RequestMemory", "SharedTransport", "StreamTransport",
-        "TypedGroupRequests",
+        "AkkaCompletion", "ContractFile", "DeliveryReceiver", "DeliverySender", "Entities", "EntityIndex", "FailoverPlugin",
+        "GatedMailbox", "HeldJoins", "HostLogger", "HostParts", "MemoryTransport", "NodeServices", "PlanHosting", "PluginClient",
+        "ProjectionHosting", "RefusedPeers", "ReliableLinksHosting", "RepeatingAsk", "ReplicatedJournal", "ReplicatedLease",
+        "ReplicatedReadJournal", "ReplicatedSnapshotStore", "ReplicationConnection", "ReplicationHosting", "ReplicationProbes",
+        "RequestMemory", "SharedTransport", "StreamTransport", "TypedGroupRequests",
     ];
 
     private static readonly Type[] Composition =

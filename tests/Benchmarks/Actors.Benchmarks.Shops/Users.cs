@@ -21,7 +21,8 @@ internal static class UserRoutes
             users.RegisterAsync(id, mail, city, isIndexed: true));
         app.MapPut("/plain-users/{id}/{mail}/{city}", (string id, string mail, string city, IUsers users) =>
             users.RegisterAsync(id, mail, city, isIndexed: false));
-        app.MapGet("/mails/{mail}", async (string mail, IUsers users) => await users.FindAsync(mail) ?? throw new KeyNotFoundException(mail));
+        app.MapGet(
+            "/mails/{mail}", async (string mail, IUsers users) => await users.FindAsync(mail) ?? throw new KeyNotFoundException(mail));
         app.MapGet("/cities/{city}", (string city, IUsers users) => users.PageAsync(city, size: 20));
     }
 }

@@ -157,7 +157,8 @@ internal static class Program
             DefaultValueFactory = _ => "artifacts/application",
         };
         var noBuild = new Option<bool>("--no-build") { Description = "Uses the applications as an earlier run has built them" };
-        const string Description = "Rates and failovers of sharded carts behind HTTP, beside Akka.Persistence.Sql, Orleans and Marten; needs root";
+        const string Description =
+            "Rates and failovers of sharded carts behind HTTP, beside Akka.Persistence.Sql, Orleans and Marten; needs root";
         var command = new Command("application", Description)
         {
             systems, parts, rounds, seconds, warmup, outstanding, strikes, restarts, settle, minutes, orleans, logs, noBuild, entities,

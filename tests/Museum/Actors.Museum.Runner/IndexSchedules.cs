@@ -90,7 +90,8 @@ internal sealed class IndexSchedules
         Check(simulation);
         if (!Array.TrueForAll(_groups, group => StateOf(group)!.HasAllKeys))
             simulation.Fail("An Index Becomes Ready", "the builder has left work");
-        var owners = Done(Home.ReadClaimsAsync(ClaimOf(SharedKey, ""), from: [])).Items.Select(claim => Encoding.UTF8.GetString(claim.Owner));
+        var owners =
+            Done(Home.ReadClaimsAsync(ClaimOf(SharedKey, ""), from: [])).Items.Select(claim => Encoding.UTF8.GetString(claim.Owner));
         if (_index.UsesClaims && !owners.SequenceEqual(_ids.Where(id => KeyOf(id) is SharedKey)))
             simulation.Fail("Claims Equal Holders", $"after the sweep, the key is claimed by [{string.Join(' ', owners)}]");
     }
@@ -118,9 +119,11 @@ internal sealed class IndexSchedules
             simulation.Fail("A Unique Key Has One Holder", "both entities have the key");
         foreach (var group in _groups)
         {
-            var answer = Done(group.Indexes.ReadAsync(_index, new IndexRead(IndexReadKind.Rows, [], [byte.MaxValue], Limit: 9, AllowsStale: false)));
+            var answer =
+                Done(group.Indexes.ReadAsync(_index, new IndexRead(IndexReadKind.Rows, [], [byte.MaxValue], Limit: 9, AllowsStale: false)));
             var rows = answer.Entries.Select(entry => $"e{IndexKeys.IdAt(entry.Position.Span)}={entry.Position.Span[0]}").Order().ToList();
-            var states = keys.Where(each => GroupOf(each.Key) == group && each.Value is not null).Select(each => $"{each.Key}={each.Value}");
+            var states =
+                keys.Where(each => GroupOf(each.Key) == group && each.Value is not null).Select(each => $"{each.Key}={each.Value}");
             if (answer.Trouble.Length == 0 && !rows.SequenceEqual(states))
                 simulation.Fail("A Ready Index Equals Its States", $"it has [{string.Join(' ', rows)}] for [{string.Join(' ', states)}]");
         }
@@ -231,7 +234,8 @@ internal sealed class IndexSchedules
     private IEnumerable<bool> Build(JournalClient group)
     {
         var state = StateOf(group)!;
-        var histories = Done(group.Indexes.ReadHistoriesAsync(_index, from: [])).Items.FindAll(each => each.Listed?.State is not RowsState.Current);
+        var histories =
+            Done(group.Indexes.ReadHistoriesAsync(_index, from: [])).Items.FindAll(each => each.Listed?.State is not RowsState.Current);
         var built = histories.ConvertAll(each =>
             new BuiltRows(BytesOf(each.PersistenceId), each.Start.Head.Version, RowsOf(KeyOf(each.PersistenceId), isGained: false)));
         foreach (var (entity, row) in built.Where(_ => _index.UsesClaims).SelectMany(each => each.Set.Rows, (each, row) => (each, row)))

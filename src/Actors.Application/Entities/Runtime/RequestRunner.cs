@@ -177,24 +177,26 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
         var decision = await entity.DecideAsync(request, origin, DateTimeOffset.UtcNow, meter.Span, hasCaller: true).ConfigureAwait(false);
         var isSlow = Stopwatch.GetElapsedTime(start) > SlowHandler;
         var needsReceipt = call is not null && (call.NeedsReceipt || origin.HasAsked || isSlow);
+        var identity = new RequestIdentity(canonical, lineage);
         try
         {
-            return await FinishAsync(decision, call, needsReceipt, canonical, meter).ConfigureAwait(false);
+            return await FinishAsync(decision, call, needsReceipt, identity, meter).ConfigureAwait(false);
         }
         catch (KeyTakenException taken)
         {
-            return await FinishAsync(StoredEntity.Refused(decision, taken), call, needsReceipt, canonical, meter).ConfigureAwait(false);
+            return await FinishAsync(StoredEntity.Refused(decision, taken), call, needsReceipt, identity, meter).ConfigureAwait(false);
         }
     }
 
-    private ValueTask<EntityAnswer?> FinishAsync(Decision decision, EntityRequest? call, bool needsReceipt, long? canonical, TurnMeter meter)
+    private ValueTask<EntityAnswer?> FinishAsync(
+        Decision decision, EntityRequest? call, bool needsReceipt, RequestIdentity identity, TurnMeter meter)
     {
         decision.Answer.HasAsked = Origin!.HasAsked;
         if (!decision.Answer.IsDecision || (!decision.Changes.HasChanges && !needsReceipt))
             return new(decision.Answer);
         decision.Changes.Commit.Trace = meter.Next;
-        decision.Answer.CanonicalFingerprint = canonical;
-        decision.Answer.Lineage = lineage is null ? null : lineage with { Sealed = SealedRequest.Of(call!) };
+        decision.Answer.CanonicalFingerprint = identity.Canonical;
+        decision.Answer.Lineage = identity.Lineage is null ? null : identity.Lineage with { Sealed = SealedRequest.Of(call!) };
         if (call?.Alias is not null)
         {
             decision.Changes.Commit.Alias = call.Alias;
@@ -237,4 +239,7 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
             return EntityAnswer.Of(AnswerKind.Retry, e.Message);
         }
     }
+
+    /// <summary>What a receipt keeps, so that it recognizes its request in another form.</summary>
+    private readonly record struct RequestIdentity(long? Canonical, RequestLineage? Lineage);
 }

@@ -173,7 +173,8 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         if (_indexer is not null && hasState && changes.Events.Count == 0)
             commit.Indexes = _indexer.RowsOfUnchanged(entity.Entity.Value);
         var rows = commit.Indexes;
-        var storing = _indexer?.CommitAsync(Journal.Events, Address.PersistenceId, commit) ?? Journal.CommitAsync(Address.PersistenceId, commit);
+        var storing = _indexer?.CommitAsync(Journal.Events, Address.PersistenceId, commit)
+            ?? Journal.CommitAsync(Address.PersistenceId, commit);
         var (result, version) = await storing.ConfigureAwait(false);
         if (result is CommitResult.OutboxFull)
             throw new OperationFailedException(Outcome.Overloaded, $"{EntityOutbox.Limit} of its messages wait for one entity: try later");

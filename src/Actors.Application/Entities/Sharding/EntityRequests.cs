@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors;
 
-/// <summary>Fails the start of a host when a service, an endpoint or an entity asks for entities or an index that nobody has added.</summary>
+/// <summary>Fails the start when a service, an endpoint or an entity asks for entities or an index that nobody has added.</summary>
 internal sealed class EntityRequests(IServiceCollection registered, IServiceProvider services) : StartedService
 {
     public override Task StartedAsync(CancellationToken cancellationToken)

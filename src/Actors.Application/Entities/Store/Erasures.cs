@@ -1,4 +1,5 @@
 using System.Text;
+using Actors.Persistence.IndexStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Typed;
@@ -58,6 +59,7 @@ internal sealed class Erasures(ApplyContext context)
         var mark = writes.Append(space.Id, record, (record?.Highest ?? 0) + 1, ref reader);
         writes.End();
         new Receipts(context.State).NoteErasure(context.State);
+        IndexedCommits.OnErased(context, space);
         Begin(space, mark, time);
     }
 

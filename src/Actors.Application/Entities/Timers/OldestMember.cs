@@ -24,7 +24,8 @@ internal sealed class OldestMember(ExtendedActorSystem system, Jobs jobs, string
     {
         _furtherRole = furtherRole;
         if (!_cluster.SelfRoles.Contains(role))
-            throw new ConfigurationException($"akka.cluster.roles lacks {role}, so timers, messages, effects or indexes would wait: add it");
+            throw new ConfigurationException(
+                $"akka.cluster.roles lacks {role}, so timers, messages, effects or indexes would wait: add it");
         _cluster.Subscribe(this, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
     }
 

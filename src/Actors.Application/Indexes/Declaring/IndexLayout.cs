@@ -27,7 +27,13 @@ internal sealed class IndexLayout
                    .OrderBy(member => ParameterOf(member)?.Position ?? int.MaxValue).ThenBy(member => member.MetadataToken)
                select member,
         ];
-        Keys = [.. from member in _members let key = AttributeOf<IndexKeyAttribute>(member) where key is not null select new KeyPart(member, key)];
+        Keys =
+        [
+            .. from member in _members
+               let key = AttributeOf<IndexKeyAttribute>(member)
+               where key is not null
+               select new KeyPart(member, key),
+        ];
         Summed = Array.Find(_members, IsSummed);
     }
 
@@ -55,7 +61,8 @@ internal sealed class IndexLayout
     public static IndexLayout Of(Type type) => All.GetOrAdd(type, static type => new IndexLayout(type));
 
     /// <exception cref="ConfigurationException">One line with all mistakes of the record.</exception>
-    public IndexLayout RequireValid() => Flaws().ToList() is [_, ..] flaws ? throw new ConfigurationException(string.Join("; ", flaws)) : this;
+    public IndexLayout RequireValid() =>
+        Flaws().ToList() is [_, ..] flaws ? throw new ConfigurationException(string.Join("; ", flaws)) : this;
 
     /// <summary>Such a key is never unique.</summary>
     public bool HasNull(ReadOnlySpan<byte> key)
@@ -83,7 +90,8 @@ internal sealed class IndexLayout
         if (Summed is not null && KeyPart.KindOf(Summed.PropertyType) is not KeyKind.Integer)
             yield return $"{Type.Name}.{Summed.Name} cannot be [Summed]: use a long, such as one of cents";
         var parameters = Type.GetConstructors().SelectMany(constructor => constructor.GetParameters());
-        foreach (var parameter in parameters.Where(each => each.IsDefined(typeof(IndexKeyAttribute)) || each.IsDefined(typeof(SummedAttribute))))
+        var marked = parameters.Where(each => each.IsDefined(typeof(IndexKeyAttribute)) || each.IsDefined(typeof(SummedAttribute)));
+        foreach (var parameter in marked)
         {
             if (!Array.Exists(_members, member => IsOf(member, parameter)))
                 yield return $"{Type.Name} marks its parameter {parameter.Name}, but has no public property with that name: add one";

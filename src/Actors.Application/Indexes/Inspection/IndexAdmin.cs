@@ -34,10 +34,12 @@ internal sealed class IndexAdmin(
         List<IndexDocument> documents = [];
         foreach (var index in All)
             documents.Add(await DescribeAsync(index, cancellation).ConfigureAwait(false));
-        foreach (var unused in (await FindUnusedAsync().ConfigureAwait(false)).GroupBy(each => each.Index.Definition.Id, each => each.Index))
+        var others = await FindUnusedAsync().ConfigureAwait(false);
+        foreach (var unused in others.GroupBy(each => each.Index.Definition.Id, each => each.Index))
         {
             var definition = unused.First().Definition;
-            documents.Add(new IndexDocument(definition.Name, definition.Owner.Type, "unused", Unique: false, Keys: [], unused.Sum(each => each.Total.Rows)));
+            documents.Add(new IndexDocument(
+                definition.Name, definition.Owner.Type, "unused", Unique: false, Keys: [], unused.Sum(each => each.Total.Rows)));
         }
 
         return new IndexList([.. documents.OrderBy(each => each.Name, StringComparer.Ordinal)]);
@@ -75,19 +77,6 @@ internal sealed class IndexAdmin(
             select new IndexFinding(index.Owner.IdIn(pair.First.PersistenceId)!, problem);
         var own = made.Count(rows => rows.State is not RowsState.Foreign);
         return new IndexCheck(own, [.. differences], page.HasMore ? page.Items[^1].PersistenceId : null);
-    }
-
-    /// <summary>Removes the claims of all released keys now, because the hash of a key can be guessed.</summary>
-    public async Task SweepAsync(CancellationToken stop)
-    {
-        foreach (var index in All.Where(_ => Groups is not null).Select(each => each.In(Groups!)).Where(each => each.Definition.UsesClaims))
-        {
-            await Task.WhenAll(index.Groups.Unchecked.Select(async group =>
-            {
-                if (await group.Indexes.HasLevelAsync().ConfigureAwait(false))
-                    await new ClaimSweeper(index, group).SweepAsync(await group.PresentAsync().ConfigureAwait(false), stop).ConfigureAwait(false);
-            })).ConfigureAwait(false);
-        }
     }
 
     private static string? DifferenceOf(RowSet? stored, RowSet made) => (stored?.State, made.State) switch
@@ -128,7 +117,8 @@ internal sealed class IndexAdmin(
         static string? TroubleIn(IndexStatus group) => group switch
         {
             { LacksRows: true } => IndexQueries.NotBegun,
-            { Index.Duplicates: > 0 } => group.Index.WhyIncomplete(allowsStale: false) ?? "entities have the same unique key: see 'actors indexes'",
+            { Index.Duplicates: > 0 } =>
+                group.Index.WhyIncomplete(allowsStale: false) ?? "entities have the same unique key: see 'actors indexes'",
             _ => group.Index?.WhyIncomplete(allowsStale: false),
         };
     }
@@ -173,7 +163,11 @@ internal sealed class IndexAdmin(
     {
         List<IndexFinding> findings = [];
         (RowsState Mark, long Count, string Text)[] kinds =
-            [(RowsState.Failed, state.Failed, "failed: "), (RowsState.LeftOut, state.LeftOut, "left out"), (RowsState.Stale, state.Stale, "stale")];
+        [
+            (RowsState.Failed, state.Failed, "failed: "),
+            (RowsState.LeftOut, state.LeftOut, "left out"),
+            (RowsState.Stale, state.Stale, "stale"),
+        ];
         foreach (var (mark, _, text) in kinds.Where(kind => kind.Count > 0))
         {
             var marks = await group.Indexes.ReadMarksAsync(state, mark, from: []).ConfigureAwait(false);

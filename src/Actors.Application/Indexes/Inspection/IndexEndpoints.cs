@@ -15,14 +15,14 @@ namespace Actors.Hosting.Http;
 internal static class IndexEndpoints
 {
     private const string Index = "/v1/journals/{group}/index";
-    private const string OfFilter = "key is a JSON array with the values of the leading members. prefix, from and below are of the next one.";
+    private const string OfFilter = "key is a JSON array of the leading members. prefix, from and below are of the next one.";
 
     private static readonly string[] Filter = ["name", "key", "prefix", "from", "below", "stale"];
     private static readonly ApiParameter[] FilterParameters = [Required("name"), "key", "prefix", "from", "below", "stale"];
 
     public static ApiRoute[] Routes() =>
     [
-        new("GET", Index + "es", Right.Read, "listIndexes", "Lists the indexes, with their progress and the entities that they lack.", ListAsync)
+        new("GET", Index + "es", Right.Read, "listIndexes", "Lists the indexes, with their progress and findings.", ListAsync)
         { Answer = Json<IndexList>() },
         new("GET", Index + "/rows", Right.Read, "queryIndex", $"Reads a page of rows. {OfFilter} Send continueWith as after.", QueryAsync)
         { Parameters = [.. FilterParameters, "after", Number("limit")], Answer = Json<IndexRowList>() },
@@ -54,7 +54,8 @@ internal static class IndexEndpoints
         var after = JournalEndpoints.TextOf(query, "after", maxBytes: 8 * IndexLimits.KeyBytes);
         var read = Checked("after", () => filter.Page(JournalEndpoints.LimitOf(query), after, AllowsStale(query)));
         var page = await admin.ReaderOf(index).ReadPageAsync(read, request.Context.RequestAborted);
-        var rows = page.Entries.ConvertAll(each => new IndexRowEntry(IndexKeys.IdAt(each.Position.Span), JsonElement.Parse(each.Json.Span)));
+        var rows =
+            page.Entries.ConvertAll(each => new IndexRowEntry(IndexKeys.IdAt(each.Position.Span), JsonElement.Parse(each.Json.Span)));
         await request.Context.AnswerAsync(new IndexRowList(rows, filter.CursorAfter(page)));
     }
 
@@ -64,7 +65,8 @@ internal static class IndexEndpoints
         var (admin, index) = IndexOf(request, query);
         var read = FilterOf(index.Layout, query).Total(AllowsStale(query));
         var (count, sum) = (await admin.ReaderOf(index).ReadAsync(read, request.Context.RequestAborted)).Total;
-        await request.Context.AnswerAsync(new IndexTotalDocument(count, index.Layout.Summed is null ? null : sum.ToString(CultureInfo.InvariantCulture)));
+        await request.Context.AnswerAsync(
+            new IndexTotalDocument(count, index.Layout.Summed is null ? null : sum.ToString(CultureInfo.InvariantCulture)));
     }
 
     // The cursor is the number of a group, a colon, and a persistence id.
@@ -93,7 +95,8 @@ internal static class IndexEndpoints
         var (admin, index) = IndexOf(request, query);
         var id = query.Required("id", "the id of the entity");
         if (!await admin.LeaveOutAsync(index, id))
-            throw new ProblemException(Problem.BadParameter("id", $"must be an entity that has failed in '{index.Name}': see 'actors indexes'"));
+            throw new ProblemException(
+                Problem.BadParameter("id", $"must be an entity that has failed in '{index.Name}': see 'actors indexes'"));
         request.Context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
@@ -104,7 +107,8 @@ internal static class IndexEndpoints
         if (!await admin.DropAsync(name))
         {
             throw admin.All.Any(index => index.Name == name)
-                ? new ProblemException(Problem.BadParameter("name", "is an index of this release, which would build it again: remove it first"))
+                ? new ProblemException(
+                    Problem.BadParameter("name", "is an index of this release, which would build it again: remove it first"))
                 : NotFound($"the journal has no index '{name}'");
         }
 
@@ -135,7 +139,9 @@ internal static class IndexEndpoints
             throw new ArgumentException($"the key has only {string.Join(", ", layout.Keys.Select(key => key.Member.Name))}");
         var key = layout.Keys[part];
         if (comparison is null)
-            return key.Kind is KeyKind.Text ? KeyBounds.StartingWith(layout, part, text) : throw new ArgumentException($"{key.Member.Name} is no text");
+            return key.Kind is KeyKind.Text
+                ? KeyBounds.StartingWith(layout, part, text)
+                : throw new ArgumentException($"{key.Member.Name} is no text");
 
         // The zone of the node that answers must not change a result.
         object? value = (text, key.Kind) switch

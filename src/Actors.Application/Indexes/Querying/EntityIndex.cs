@@ -82,7 +82,8 @@ public sealed class EntityIndex<TRow>
     {
         var filter = Where(key)._filter;
         if (!_layout.IsUnique || filter.Equalities < _layout.Keys.Length)
-            throw new NotSupportedException($"FindAsync needs the whole key of a [UniqueIndex]: use Where and PageAsync for '{_layout.Name}'");
+            throw new NotSupportedException(
+                $"FindAsync needs the whole key of a [UniqueIndex]: use Where and PageAsync for '{_layout.Name}'");
         if (_layout.HasNull(filter.Prefix))
             return null;
         for (var attempt = 1; ; attempt++)

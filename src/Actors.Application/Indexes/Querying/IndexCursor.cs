@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Actors.Indexes;
 
-/// <summary>The position of a page's last row, as a text for a URL. It names no group, so it works at each node and after a restore.</summary>
+/// <summary>The position of a page's last row, as a text for a URL. It works at each node, and after a restore.</summary>
 /// <remarks>
 /// It lacks the parts of the key that the query fixes, and must lie in the query's range. So not even a cursor with a right checksum
 /// reaches another row than the query itself does.

@@ -41,7 +41,8 @@ internal sealed class WhereParser(IndexLayout layout, ParameterExpression row) :
         return (Type.GetTypeCode(from), Type.GetTypeCode(to)) switch
         {
             (TypeCode.Object, _) or (_, TypeCode.Object) => from == to,
-            ( >= TypeCode.Char and <= TypeCode.UInt16, TypeCode.Int32) or ( >= TypeCode.Char and <= TypeCode.UInt32, TypeCode.Int64) => true,
+            ( >= TypeCode.Char and <= TypeCode.UInt16, TypeCode.Int32) or ( >= TypeCode.Char and <= TypeCode.UInt32, TypeCode.Int64) =>
+                true,
             (TypeCode.Single, TypeCode.Double) => true,
             var (before, after) => before == after,
         };
@@ -52,8 +53,10 @@ internal sealed class WhereParser(IndexLayout layout, ParameterExpression row) :
     {
         null => null,
         ConstantExpression constant => constant.Value,
-        MemberExpression { Member: FieldInfo field, Expression: null or ConstantExpression } member => field.GetValue(ValueOf(member.Expression)),
-        UnaryExpression { NodeType: ExpressionType.Convert } cast when cast.Type == typeof(int) && cast.Operand.Type.IsEnum && KeepsOrder(cast) =>
+        MemberExpression { Member: FieldInfo field, Expression: null or ConstantExpression } member =>
+            field.GetValue(ValueOf(member.Expression)),
+        UnaryExpression { NodeType: ExpressionType.Convert } cast
+            when cast.Type == typeof(int) && cast.Operand.Type.IsEnum && KeepsOrder(cast) =>
             ValueOf(cast.Operand),
         _ => Expression.Lambda<Func<object?>>(Expression.Convert(expression, typeof(object))).Compile(preferInterpretation: true)(),
     };

@@ -41,7 +41,8 @@ internal sealed class IndexJournal(JournalClient journal)
     /// <param name="index">Null reads only the catalog.</param>
     public async Task<IndexStatus> StatusAsync(IndexDefinition? index)
     {
-        var answer = new ByteReader(await journal.QueryAsync(Begin(IndexQuery.Status, index?.Id ?? 0, index?.IdPrefix)).ConfigureAwait(false));
+        var answer =
+            new ByteReader(await journal.QueryAsync(Begin(IndexQuery.Status, index?.Id ?? 0, index?.IdPrefix)).ConfigureAwait(false));
         var catalog = IndexCatalog.Decode(answer.Block());
         return new IndexStatus(catalog, catalog.Find(index?.Id ?? 0), LacksRows: answer.Bool(), Ids: answer.Int64());
     }
@@ -97,7 +98,8 @@ internal sealed class IndexJournal(JournalClient journal)
     public Task RefreshAsync(IndexDefinition index, long code) => ChangeAsync(IndexCommand.Refresh, index, command => command.Int64(code));
 
     /// <summary>False when the entity has not failed.</summary>
-    public Task<bool> LeaveOutAsync(IndexDefinition index, string id) => ChangeAsync(IndexCommand.LeaveOut, index, command => command.Text(id));
+    public Task<bool> LeaveOutAsync(IndexDefinition index, string id) =>
+        ChangeAsync(IndexCommand.LeaveOut, index, command => command.Text(id));
 
     public Task DropAsync(IndexDefinition index) => ChangeAsync(IndexCommand.Drop, index, _ => { });
 

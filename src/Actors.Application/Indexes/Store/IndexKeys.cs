@@ -60,8 +60,10 @@ internal static class IndexKeys
     /// <summary>A claim has this in place of its key, so another group keeps no address of a user.</summary>
     public static byte[] HashOf(long index, ReadOnlySpan<byte> key) => SHA256.HashData([.. Cells.BytesOf(index), .. key]);
 
+    /// <summary>The history of changes keeps it, so it is too short to confirm a guess of a key.</summary>
     /// <param name="firstPart">The first part of the keys that a query reads; empty for all rows.</param>
-    public static int TopicOf(long index, ReadOnlySpan<byte> firstPart) => (int)XxHash32.HashToUInt32(firstPart, seed: (int)index);
+    public static int TopicOf(long index, ReadOnlySpan<byte> firstPart) =>
+        SweepTopic + 1 + (ushort)XxHash32.HashToUInt32(firstPart, seed: (int)index);
 
     private static byte[] WithNumber(EntityRow kind, int number) =>
         EntitySpace.SharedKey(kind, [(byte)(number >> 24), (byte)(number >> 16), (byte)(number >> 8), (byte)number]);

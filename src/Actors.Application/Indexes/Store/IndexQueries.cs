@@ -68,7 +68,10 @@ internal static class IndexQueries
         if (index.WhyIncomplete(read.AllowsStale) is { } trouble)
             return new IndexAnswer { Trouble = trouble };
         if (read.Kind is IndexReadKind.Total)
-            return new IndexAnswer { Total = read.From is [] ? index.Total : Total.In(state.Get([.. IndexKeys.Totals(index.Number), .. read.From])) };
+        {
+            var total = read.From is [] ? index.Total : Total.In(state.Get([.. IndexKeys.Totals(index.Number), .. read.From]));
+            return new IndexAnswer { Total = total };
+        }
 
         var answer = new IndexAnswer();
         var entries = IndexKeys.Entries(index.Number);
@@ -89,7 +92,8 @@ internal static class IndexQueries
         return answer;
     }
 
-    private static void ReadHistories(long id, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> from, int limit, IStateReader state, ByteWriter answer)
+    private static void ReadHistories(
+        long id, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> from, int limit, IStateReader state, ByteWriter answer)
     {
         var catalog = IndexCatalog.In(state);
         var index = catalog.Find(id);
@@ -128,7 +132,8 @@ internal static class IndexQueries
 
         part.Truncate(0);
         if (start.Highest - start.ReplaysAfter <= MaxInlineEvents)
-            JournalMachine.ReadEventPage(state, space.Id.ToArray(), from: start.ReplaysAfter + 1, to: start.Highest, withSkipped: false, part);
+            JournalMachine.ReadEventPage(
+                state, space.Id.ToArray(), from: start.ReplaysAfter + 1, to: start.Highest, withSkipped: false, part);
         item.Block(JournalMachine.IsFull(item, part.Length) ? [] : part.Written);
     }
 }

@@ -17,6 +17,21 @@ internal sealed class IndexedCommits(ApplyContext context)
         commits.End();
     }
 
+    /// <summary>A restore has erased an entity again, without a commit.</summary>
+    public static void OnErased(ApplyContext context, EntitySpace space)
+    {
+        var commits = new IndexedCommits(context);
+        var catalog = commits._writer.Catalog;
+        if (catalog.LastNumber == 0)
+            return;
+        var list = new RowList(space, catalog);
+        foreach (var index in catalog.All.Where(index => list.Find(index) is { State: not RowsState.Foreign }))
+            commits.Clear(index, list);
+        list.Save();
+        EntityHead.In(space).Advance(space);
+        commits.End();
+    }
+
     /// <summary>Null for a commit that no index can concern.</summary>
     public RowList? ListOf(EntityCommit commit, EntitySpace space)
     {
@@ -50,11 +65,7 @@ internal sealed class IndexedCommits(ApplyContext context)
                 continue;
             var made = commit.Indexes.Find(each => each.Index == index.Definition.Id);
             if (commit.Erasure > 0 && made?.State is not RowsState.Current)
-            {
-                _writer.Replace(index, list, rows: []);
-                _writer.Mark(index, list, RowsState.Current);       // the text of a failure may quote the state
-            }
-
+                Clear(index, list);
             if (made is not null)
                 _writer.Store(index, list, made);
             else if (!commit.Events.IsEmpty && highest > commit.Erasure)
@@ -87,6 +98,12 @@ internal sealed class IndexedCommits(ApplyContext context)
     }
 
     public void End() => _writer.End();
+
+    private void Clear(IndexState index, RowList list)
+    {
+        _writer.Replace(index, list, rows: []);
+        _writer.Mark(index, list, RowsState.Current);       // the text of a failure may quote the state
+    }
 
     private CommitResult CheckKeys(IndexState index, RowSet made, RowSet? listed)
     {

@@ -3,7 +3,7 @@ using Actors.Wire;
 
 namespace Actors.Persistence.IndexStore;
 
-/// <summary>The keys of one entity in all indexes. By it, the journal finds the rows that a write replaces, or an erasure removes.</summary>
+/// <summary>The keys of one entity in all indexes. They lead to the rows that a write replaces, or an erasure removes.</summary>
 internal sealed class RowList
 {
     private readonly List<RowSet> _sets = [];

@@ -61,8 +61,15 @@ internal sealed class EncodedRow
     }
 
     /// <summary>The row as its entity's list keeps it.</summary>
-    public EncodedRow Listed() =>
-        new() { Key = Key, Value = XxHash128.Hash(Value.Span), Amount = Amount, FirstPart = FirstPart, Counted = Counted, IsUnique = IsUnique };
+    public EncodedRow Listed() => new()
+    {
+        Key = Key,
+        Value = XxHash128.Hash(Value.Span),
+        Amount = Amount,
+        FirstPart = FirstPart,
+        Counted = Counted,
+        IsUnique = IsUnique,
+    };
 
     public bool IsSameAs(EncodedRow other) => Key.SequenceEqual(other.Key) && Value.Span.SequenceEqual(other.Value.Span);
 

@@ -9,6 +9,18 @@ internal sealed class ClaimSweeper(IndexGroups index, JournalClient group)
     /// <summary>To settle a claim fences its owner, so the owner gets time for its commit.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromMinutes(1);
 
+    /// <summary>Removes the claims of all released keys now, also in the indexes that this program lacks. A hash can be guessed.</summary>
+    public static Task SweepAllAsync(JournalGroups groups, CancellationToken stop) => Task.WhenAll(groups.Unchecked.Select(async group =>
+    {
+        if (groups.Count == 1 || !await group.Indexes.HasLevelAsync().ConfigureAwait(false))
+            return;
+        var present = await group.PresentAsync().ConfigureAwait(false);
+        var status = await group.Indexes.StatusAsync(index: null).ConfigureAwait(false);
+        foreach (var each in status.Catalog.All.Where(each => each.Definition.UsesClaims))
+            await new ClaimSweeper(new IndexGroups(each.Definition, each.Code, groups), group)
+                .SweepAsync(present, stop).ConfigureAwait(false);
+    }));
+
     public async Task RunAsync(JournalNews.Listener news, CancellationToken stop)
     {
         if (!await group.Indexes.HasLevelAsync().ConfigureAwait(false))
@@ -22,7 +34,7 @@ internal sealed class ClaimSweeper(IndexGroups index, JournalClient group)
     }
 
     /// <param name="upTo">A revision of the group.</param>
-    public async Task SweepAsync(long upTo, CancellationToken stop)
+    private async Task SweepAsync(long upTo, CancellationToken stop)
     {
         while (true)
         {

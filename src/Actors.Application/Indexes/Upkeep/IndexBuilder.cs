@@ -125,7 +125,8 @@ internal sealed class IndexBuilder(
     {
         var sets = await replay.RowsOfAsync(groups, _journal, histories).ConfigureAwait(false);
         List<BuiltRows> built =
-            [.. histories.Zip(sets, (history, set) => new BuiltRows(Encoding.UTF8.GetBytes(history.PersistenceId), history.Start.Head.Version, set))];
+            [.. histories.Zip(
+                sets, (history, set) => new BuiltRows(Encoding.UTF8.GetBytes(history.PersistenceId), history.Start.Head.Version, set))];
         if (Definition.UsesClaims)
         {
             var unclaimed = built.Where((each, at) => !Claims.AreEnough(state, each.Set, histories[at].Listed));

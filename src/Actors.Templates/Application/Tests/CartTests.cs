@@ -1,4 +1,5 @@
 using System.Net.Http.Json;
+using System.Net.ServerSentEvents;
 using Actors.TestKit;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Xunit;
@@ -24,6 +25,21 @@ public sealed class CartTests
         var cart = await second.CreateClient().GetFromJsonAsync<CartItems>("/carts/ann");
 
         Assert.Equal(["apples"], cart!.Items);
+    }
+
+    [Fact]
+    public async Task The_live_list_of_an_item_gets_a_new_cart()
+    {
+        await using var app = Start();
+        var client = app.CreateClient();
+        await using var stream = await client.GetStreamAsync("/demand/apples/live");
+        await using var pages = SseParser.Create(stream).EnumerateAsync().GetAsyncEnumerator();
+        Assert.True(await pages.MoveNextAsync());
+
+        (await client.PutAsync("/carts/ann/apples", null)).EnsureSuccessStatusCode();
+
+        Assert.True(await pages.MoveNextAsync());
+        Assert.Contains("\"id\":\"ann\"", pages.Current.Data);
     }
 
     private WebApplicationFactory<Cart> Start() =>

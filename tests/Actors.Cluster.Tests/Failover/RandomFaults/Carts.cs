@@ -13,8 +13,14 @@ internal sealed class Carts
 {
     private const int Shards = 50;
 
+    /// <summary>A cart of the template takes 256 items. So after this many, another cart of the same shard follows it.</summary>
+    private const int ItemsPerCart = 250;
+
+    private static readonly IMessageExtractor Extractor = HashCodeMessageExtractor.Create(Shards, _ => null);
+
     private readonly History<KeyValueOperation, int> _history;
-    private readonly Dictionary<string, string[]> _longest = All.ToDictionary(cart => cart, _ => Array.Empty<string>());
+    private readonly Dictionary<string, string[]> _longest = [];
+    private readonly ConcurrentDictionary<string, int> _adds = [];
     private readonly ConcurrentQueue<(HistoryEntry<KeyValueOperation, int> Entry, string Item)> _unanswered = [];
     private readonly ConcurrentQueue<string> _contradictions = [];
     private int _items;
@@ -31,10 +37,12 @@ internal sealed class Carts
     public bool HasOpenRequests => Volatile.Read(ref _open) > 0;
 
     /// <summary>False when the request fails.</summary>
-    public Task<bool> ReadAsync(ShopNode node, string cart) => RecordAsync(node, cart, item: null);
+    public Task<bool> ReadAsync(ShopNode node, string cart) =>
+        RecordAsync(node, SuccessorOf(cart, _adds.GetValueOrDefault(cart)), item: null);
 
     /// <inheritdoc cref="ReadAsync"/>
-    public Task<bool> AddAsync(ShopNode node, string cart) => RecordAsync(node, cart, $"{Interlocked.Increment(ref _items)}");
+    public Task<bool> AddAsync(ShopNode node, string cart) =>
+        RecordAsync(node, SuccessorOf(cart, _adds.AddOrUpdate(cart, 1, (_, adds) => adds + 1)), $"{Interlocked.Increment(ref _items)}");
 
     /// <summary>Each cart must have answered after all requests ended. That tells which unanswered writes took effect.</summary>
     public LinearizabilityResult Check()
@@ -42,7 +50,7 @@ internal sealed class Carts
         Assert.Empty(_contradictions);
         while (_unanswered.TryDequeue(out var write))
         {
-            var position = Array.IndexOf(_longest[write.Entry.Operation.Key], write.Item) + 1;
+            var position = Array.IndexOf(_longest.GetValueOrDefault(write.Entry.Operation.Key, []), write.Item) + 1;
             if (position > 0)
                 _history.Done(write.Entry, position);
             else
@@ -52,11 +60,12 @@ internal sealed class Carts
         return CounterHistory.Check(_history);
     }
 
-    private static string[] OneInEachShard()
-    {
-        var extractor = HashCodeMessageExtractor.Create(Shards, _ => null);
-        return [.. Enumerable.Range(0, int.MaxValue).Select(number => $"{number}").DistinctBy(id => extractor.ShardId(id)).Take(Shards)];
-    }
+    private static string[] OneInEachShard() => [.. Ids().DistinctBy(id => Extractor.ShardId(id)).Take(Shards)];
+
+    private static IEnumerable<string> Ids() => Enumerable.Range(0, int.MaxValue).Select(number => $"{number}");
+
+    private static string SuccessorOf(string cart, int adds) =>
+        Ids().Where(id => Extractor.ShardId(id) == Extractor.ShardId(cart)).ElementAt(adds / ItemsPerCart);
 
     private async Task<bool> RecordAsync(ShopNode node, string cart, string? item)
     {
@@ -86,7 +95,7 @@ internal sealed class Carts
     {
         lock (_longest)
         {
-            var known = _longest[cart];
+            var known = _longest.GetValueOrDefault(cart, []);
             var common = known.AsSpan().CommonPrefixLength(items);
             if (common < Math.Min(known.Length, items.Length))
                 _contradictions.Enqueue($"{DateTime.Now:HH:mm:ss.fff} cart {cart} has {known[common]} and {items[common]} at {common}");

@@ -32,7 +32,8 @@ public sealed class User : PlainUser, IIndexes<Profile, ByMail>, IIndexes<Profil
     }
 }
 
-internal sealed class AkkaUsers(Entities<User> users, Entities<PlainUser> plain, EntityIndex<ByMail> mails, EntityIndex<ByCity> cities) : IUsers
+internal sealed class AkkaUsers(Entities<User> users, Entities<PlainUser> plain, EntityIndex<ByMail> mails, EntityIndex<ByCity> cities)
+    : IUsers
 {
     public const int ApiPort = 8081;
 
@@ -62,7 +63,8 @@ internal sealed class AkkaUsers(Entities<User> users, Entities<PlainUser> plain,
     {
         using var http = new HttpClient();
         var time = Stopwatch.StartNew();
-        (await http.PostAsync($"http://127.0.0.1:{ApiPort}/v1/journals/persistence/index/rebuild?name=by-city", null)).EnsureSuccessStatusCode();
+        (await http.PostAsync($"http://127.0.0.1:{ApiPort}/v1/journals/persistence/index/rebuild?name=by-city", null))
+            .EnsureSuccessStatusCode();
         while (true)
         {
             try

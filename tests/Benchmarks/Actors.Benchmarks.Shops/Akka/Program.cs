@@ -29,8 +29,10 @@ if (builder.Setting("system") == "akka-sql")
     AddSql();
 else if (builder.Setting("system") == "actors-ordinary")
     AddActors<OrdinaryCart>();
-else
+else if (builder.Setting("system") == "actors-index")
     AddActors<Cart>();
+else
+    AddActors<PlainCart>();
 Shop.Run<CartItems>(builder, app =>
 {
     app.MapGet("/relay", (int teams, int seconds, bool sends) =>
@@ -65,8 +67,6 @@ void AddActors<TCart>() where TCart : class
             shop.ConfigureAkka(akka => akka.AddHocon($"actors.http.port = {AkkaUsers.ApiPort}", HoconAddMode.Prepend));
         }
 
-        if (builder.Setting("system") == "actors-projection")
-            shop.AddProjection<Demand>("demand");
         shop.ConfigureAkka(akka => akka.AddHocon($"{Common}\n{config}", HoconAddMode.Prepend));
         shop.FastFailover = builder.Setting("system") != "actors-resolver";
     });

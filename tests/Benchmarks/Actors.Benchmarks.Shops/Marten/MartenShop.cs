@@ -50,7 +50,8 @@ internal sealed class MartenShop(IDocumentStore store, Hosts hosts) : IShop<Cart
         return await session.LoadAsync<Cart>(cart, stop) ?? new Cart { Id = cart };
     }
 
-    public Task<ShopStatus> StatusAsync() => Task.FromResult(new ShopStatus($"Marten {Shop.VersionOf(typeof(IDocumentStore))}", hosts.All, []));
+    public Task<ShopStatus> StatusAsync() =>
+        Task.FromResult(new ShopStatus($"Marten {Shop.VersionOf(typeof(IDocumentStore))}", hosts.All, []));
 
     // No cart lives on a node, so any third will do.
     public Task<string[]> LocalCartsAsync(string prefix) =>
@@ -75,7 +76,8 @@ internal sealed class MartenShop(IDocumentStore store, Hosts hosts) : IShop<Cart
     public async Task<IEnumerable<ListedUser>> PageAsync(string city, int size)
     {
         await using var session = store.QuerySession();
-        var users = await session.Query<User>().Where(user => user.City == city).OrderByDescending(user => user.Since).Take(size).ToListAsync();
+        var users =
+            await session.Query<User>().Where(user => user.City == city).OrderByDescending(user => user.Since).Take(size).ToListAsync();
         return users.Select(user => new ListedUser(user.Id, user.City, user.Since, user.Name));
     }
 }

@@ -21,7 +21,8 @@ internal sealed class IndexRound(ShopCluster cluster, ShopRun.Options options, C
     public (string Name, Func<Task> Request)[] Rates =>
     [
         ("pages of 20", () => PageAsync(AnyCity)),
-        ("look-ups of a key", () => cluster.Client.SendAsync(HttpMethod.Get, AnyNode, $"mails/{MailOf(Random.Shared.Next(KnownUsers))}", cancellation)),
+        ("look-ups of a key", () =>
+            cluster.Client.SendAsync(HttpMethod.Get, AnyNode, $"mails/{MailOf(Random.Shared.Next(KnownUsers))}", cancellation)),
         ("new users without indexes", () => RegisterAsync("plain-users", Interlocked.Increment(ref _users))),
         ("new users with two indexes", () => RegisterAsync("users", Interlocked.Increment(ref _users))),
     ];
@@ -35,10 +36,11 @@ internal sealed class IndexRound(ShopCluster cluster, ShopRun.Options options, C
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = options.Outstanding };
         await Parallel.ForAsync(0, KnownUsers, parallel, async (each, _) => await RegisterAsync("users", each));
         var rates = Rates;
-        await new Driver(() => rates[Random.Shared.Next(rates.Length)].Request(), [], cancellation).WarmUpAsync(options.Outstanding, options.Warmup);
+        await new Driver(() => rates[Random.Shared.Next(rates.Length)].Request(), [], cancellation)
+            .WarmUpAsync(options.Outstanding, options.Warmup);
     }
 
-    /// <summary>For each entity that stays in the list of its city, another one enters one list and leaves it 5,000 entities later.</summary>
+    /// <summary>For each entity that stays in its city, another one enters one list and leaves it 5,000 entities later.</summary>
     public async Task<IndexGrowth> GrowAsync()
     {
         await FillAsync(0, KnownUsers);
@@ -49,7 +51,8 @@ internal sealed class IndexRound(ShopCluster cluster, ShopRun.Options options, C
         var built = BuiltUsers / await cluster.Client.RunAsync<double>(node: 1, "rebuild", cancellation);
         cluster.Log($"{built:n0} entities/s are built");
         await FillAsync(BuiltUsers / 2, options.Entities);
-        return new IndexGrowth(options.Entities, few, await TimeOfPageAsync(() => AnyCity), fewOpen, await TimeOfPageAsync(() => "open"), built);
+        return new IndexGrowth(
+            options.Entities, few, await TimeOfPageAsync(() => AnyCity), fewOpen, await TimeOfPageAsync(() => "open"), built);
     }
 
     // The keys of real users come in no order.
@@ -65,7 +68,8 @@ internal sealed class IndexRound(ShopCluster cluster, ShopRun.Options options, C
         foreach (var some in Enumerable.Range(from, Math.Max(0, to - from)).Chunk(5_000))
         {
             foreach (var closes in (bool[])[false, true])
-                await cluster.Client.RunAsync<bool>(AnyNode, $"fill?prefix={closes}&from={some[0]}&to={some[^1] + 1}&closes={closes}", cancellation);
+                await cluster.Client.RunAsync<bool>(
+                    AnyNode, $"fill?prefix={closes}&from={some[0]}&to={some[^1] + 1}&closes={closes}", cancellation);
         }
     }
 

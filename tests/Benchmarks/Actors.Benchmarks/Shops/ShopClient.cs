@@ -20,7 +20,8 @@ internal sealed class ShopClient : IDisposable
     public Task AddAsync(int node, string cart, string item, CancellationToken cancellation) =>
         SendAsync(HttpMethod.Put, node, $"carts/{cart}/{item}", cancellation);
 
-    public Task ReadAsync(int node, string cart, CancellationToken cancellation) => SendAsync(HttpMethod.Get, node, $"carts/{cart}", cancellation);
+    public Task ReadAsync(int node, string cart, CancellationToken cancellation) =>
+        SendAsync(HttpMethod.Get, node, $"carts/{cart}", cancellation);
 
     /// <summary>Receives the answer without parsing it, which would take processor time from the nodes.</summary>
     public async Task SendAsync(HttpMethod method, int node, string path, CancellationToken cancellation) =>

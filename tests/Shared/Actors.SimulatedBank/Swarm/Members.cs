@@ -73,11 +73,13 @@ internal sealed class Members(SimulatedCluster cluster, Witness witness)
 
         foreach (var taken in _writes.Values.Where(write => write.TakenAt is not null))
         {
-            var hasRival = holds.Exists(hold => hold.Id != taken.Id && hold.Mail == taken.Mail && hold.Earliest < taken.TakenAt && hold.Latest > taken.SentAt);
+            var hasRival = holds.Exists(
+                hold => hold.Id != taken.Id && hold.Mail == taken.Mail && hold.Earliest < taken.TakenAt && hold.Latest > taken.SentAt);
             witness.Require(hasRival, "Only A Held Key Is Taken", $"nobody has held {taken.Mail} for {taken.Id}");
         }
 
-        cluster.Log($"members have {holds.Count} keys, {_writes.Values.Count(write => write.TakenAt is not null)} refusals and {_seen.Count} rows");
+        cluster.Log(
+            $"members have {holds.Count} keys, {_writes.Values.Count(write => write.TakenAt is not null)} refusals and {_seen.Count} rows");
     }
 
     private IEnumerable<Hold> HoldsOf(string id, Renamed[] history) => history.Select((change, at) =>
@@ -95,7 +97,8 @@ internal sealed class Members(SimulatedCluster cluster, Witness witness)
         _writes[number] = write;
         try
         {
-            var reply = await node.CallAsync(all => all.GetRequiredService<Entities<IMember>>()[write.Id].Ask(new Rename(number, write.Mail)));
+            var reply =
+                await node.CallAsync(all => all.GetRequiredService<Entities<IMember>>()[write.Id].Ask(new Rename(number, write.Mail)));
             write.AcknowledgedAt = ++_clock;
             _acknowledged[write.Id] = Math.Max(reply.Numbers.Length, _acknowledged.GetValueOrDefault(write.Id));
         }
@@ -118,7 +121,8 @@ internal sealed class Members(SimulatedCluster cluster, Witness witness)
         foreach (var (id, version) in before)
         {
             var rows = page.Items.Where(item => item.Id == id).ToList();
-            witness.Require(rows is [var only] && only.Row.Version >= version, SeesWrites, $"{id} has [{string.Join(' ', rows)}] after {version} writes");
+            var isCurrent = rows is [var only] && only.Row.Version >= version;
+            witness.Require(isCurrent, SeesWrites, $"{id} has [{string.Join(' ', rows)}] after {version} writes");
         }
     }
 

@@ -3,10 +3,11 @@
 import { send } from "./api.js";
 import { html, keyed, say, set } from "./dom.js";
 import { reveal } from "./focus.js";
+import { showIndexes } from "./indexes.js";
 import { cluster, isPresent } from "./model.js";
 import { element, messageOf, PagedTable, press } from "./paged.js";
 import { addressWith, followPlace, go, place, select } from "./place.js";
-import { valueOf } from "./value.js";
+import { keepDigits, valueOf } from "./value.js";
 import { dateAndTime, utc } from "./words.js";
 
 /** @typedef {{ id: string, lastEvent: number, erased: boolean }} Entry */
@@ -59,6 +60,7 @@ export async function showEntities(journals) {
     element("entities", HTMLElement).hidden = false;
     keyed(choice, types, String, (/** @type {string} */ type) => html("option", { value: type }, type), () => {});
     loadIds();
+    showIndexes(name);
     if (isFirst)
       show();
     return;
@@ -143,15 +145,6 @@ function linkToEvents({ persistenceId }) {
     go(changes);
   });
   return link;
-}
-
-/**
- * Keeps a number as it was written, because the browser would round one with more than 15 digits.
- * @param {string} _name @param {unknown} value @param {{ source: string }} [token]
- */
-function keepDigits(_name, value, token) {
-  const json = /** @type {JSON & { rawJSON?: (text: string) => unknown }} */ (JSON);
-  return typeof value === "number" && token && json.rawJSON ? json.rawJSON(token.source) : value;
 }
 
 /** @param {Entity} entity */

@@ -16,6 +16,7 @@ export const PATIENCE = 15_000;
  * @property {string} member The member of an answer that has the items.
  * @property {string} cursor The parameter that says where a page begins.
  * @property {string} empty The note for a list without items.
+ * @property {(name: string, value: unknown) => unknown} [reviver] For JSON.parse.
  */
 
 /**
@@ -90,7 +91,7 @@ export class PagedTable {
     const number = ++this.#loads;
     try {
       const query = new URLSearchParams({ ...list.query, limit: String(wanted) });
-      const page = await (await send("GET", `${list.path}?${query}`, { patience: PATIENCE })).json();
+      const page = JSON.parse(await (await send("GET", `${list.path}?${query}`, { patience: PATIENCE })).text(), list.reviver);
       if (number !== this.#loads)
         return;
       /** @type {Item[]} */

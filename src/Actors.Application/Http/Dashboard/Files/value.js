@@ -26,6 +26,15 @@ export function storedValueOf(text) {
   return valueOf(/^["[{]/.test(text) ? text.replace(/\\\\|\\ud[89ab][\da-f]{2}\\ud[c-f][\da-f]{2}|\\u[\da-f]{4}/gi, readable) : text);
 }
 
+/**
+ * A reviver that keeps a number as it was written, because the browser would round one with more than 15 digits.
+ * @param {string} _name @param {unknown} value @param {{ source: string }} [token]
+ */
+export function keepDigits(_name, value, token) {
+  const json = /** @type {JSON & { rawJSON?: (text: string) => unknown }} */ (JSON);
+  return typeof value === "number" && token && json.rawJSON ? json.rawJSON(token.source) : value;
+}
+
 /** @param {string} text */
 function isJson(text) {
   try {

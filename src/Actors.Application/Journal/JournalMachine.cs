@@ -82,8 +82,9 @@ internal sealed class JournalMachine
         _ => true,
     };
 
-    /// <summary>Projections subscribe to an empty journal too, and must not keep a backup out of it.</summary>
-    public bool IsData(byte[] key, IStateReader state) => !key.AsSpan().SequenceEqual(JournalKeys.Subscriptions);
+    /// <summary>Projections subscribe to an empty group too, and keys are claimed in it. Neither must keep a backup out.</summary>
+    public bool IsData(byte[] key, IStateReader state) =>
+        !key.AsSpan().SequenceEqual(JournalKeys.Subscriptions) && !IndexKeys.IsOfAllGroups(key);
 
     public PurgeStep? Purge(ReadOnlySpan<byte> cursor, ApplyContext context)
     {

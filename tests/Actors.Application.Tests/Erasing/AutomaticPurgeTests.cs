@@ -97,11 +97,10 @@ public sealed class AutomaticPurgeTests : ErasureTest
     [Fact]
     public async Task A_node_without_room_does_not_begin()
     {
-        Hocon = "akka.persistence.journal.replicated.keep-deleted-events = 0";
+        HasProjection = false;      // on a full disk, it could not confirm the erasure
         var node = await Cluster.StartNodeAsync(Declare);
         await ResidentAt(node).Ask(new Relocate(NewMarker()));
         await ResidentAt(node).Ask(new ForgetResident());
-        await ShowsAsync(node, "projections: all");
         await Cluster.StopAsync(node);
 
         Hocon = $"actors {{ erase-within = 10 s, disk-reserve = {new DriveInfo(Cluster.Folder).AvailableFreeSpace / 2 * 3} }}";

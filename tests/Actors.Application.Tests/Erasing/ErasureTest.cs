@@ -131,6 +131,8 @@ public abstract class ErasureTest : IAsyncLifetime
 
     private protected string Hocon { get; set; } = "";
 
+    private protected bool HasProjection { get; set; } = true;
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public Task DisposeAsync() => Cluster.DisposeAsync().AsTask();
@@ -155,11 +157,15 @@ public abstract class ErasureTest : IAsyncLifetime
         async () => await MixedCluster.HealthAsync(app, "erasures") is var check
             && check.Status == status && $"{check.Description}".Contains(text));
 
-    private protected void Declare(ActorsBuilder app) => app
-        .AddEntity<Resident>("residents", shards: 2).AddEntity<PostOffice>("offices", shards: 2)
-        .AddEffectHandler<Announcer>("residents", new() { RetryAfter = TimeSpan.FromMilliseconds(100) })
-        .AddTopic<Relocated>("moves").AddProjection<Register>("register")
-        .ConfigureAkka(akka => akka.AddHocon($"akka.persistence.journal.replicated.groups = 3\n{Hocon}", HoconAddMode.Prepend));
+    private protected void Declare(ActorsBuilder app)
+    {
+        app.AddEntity<Resident>("residents", shards: 2).AddEntity<PostOffice>("offices", shards: 2)
+            .AddEffectHandler<Announcer>("residents", new() { RetryAfter = TimeSpan.FromMilliseconds(100) })
+            .AddTopic<Relocated>("moves")
+            .ConfigureAkka(akka => akka.AddHocon($"akka.persistence.journal.replicated.groups = 3\n{Hocon}", HoconAddMode.Prepend));
+        if (HasProjection)
+            app.AddProjection<Register>("register");
+    }
 
     private protected bool IsInFiles(string marker, string folder = "") =>
         StoredFiles.With(Path.Combine(Cluster.Folder, folder), marker).Count > 0;

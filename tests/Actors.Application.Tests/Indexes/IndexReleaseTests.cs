@@ -118,8 +118,7 @@ public sealed class IndexReleaseTests : IndexTest
     {
         var repository = await FillAndBackUpAsync();
 
-        Node = SettingsIn("second");
-        await StartAsync<IndexedCustomer>();
+        await StartNewClusterAsync();
         Assert.Empty(await IdsAsync(Mails));
         await App.System.GetClusterAdmin().RestoreAsync(repository, new RestoreOptions());
 
@@ -136,8 +135,7 @@ public sealed class IndexReleaseTests : IndexTest
         await App.System.GetClusterAdmin().BackupAsync(repository, new BackupOptions());
         var lost = Enumerable.Range(5, 15).Where(each => Journal.IndexOf($"customer-c{each}") == 1).ToList();
 
-        Node = SettingsIn("second");
-        await StartAsync<IndexedCustomer>();
+        await StartNewClusterAsync();
         await App.System.GetClusterAdmin().RestoreAsync(repository, earlier);
         await App.System.GetClusterAdmin().RestoreAsync(
             repository, new RestoreOptions { Selection = new(BackupScope.Group, Journal.Names[0]) });
@@ -149,6 +147,14 @@ public sealed class IndexReleaseTests : IndexTest
     }
 
     private string[] SettingsIn(string name) => DiaryApp.NodeSettings(0, Ports.Free(1), Path.Combine(_folder.FullName, name));
+
+    private async Task StartNewClusterAsync()
+    {
+        Node = SettingsIn("second");
+        await StartAsync<IndexedCustomer>();
+        var root = HostParts.Of(App.System).Host.Node.Root!;
+        await Eventually.TrueAsync("the cluster has formed", () => root.Local is { IsCurrent: true, Copy.Cluster.IsSettled: true });
+    }
 
     private Task ForEachAsync(int count, Func<int, Customer> customer) =>
         Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 50 }, async (each, stop) =>

@@ -23,6 +23,8 @@ internal sealed class DirectJournal(string name) : ApplyContext, IStateSpace, IR
 
     public override DateTimeOffset Timestamp => DateTimeOffset.UnixEpoch.AddSeconds(_index);
 
+    internal override long TokenRetentionMs => long.MaxValue / 2;
+
     public override void Publish(byte[] key, byte[] payload)
     {
         // Nobody watches.

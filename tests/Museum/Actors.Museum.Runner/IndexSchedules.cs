@@ -64,7 +64,7 @@ internal sealed class IndexSchedules
 
     private static void Done(Task task) => task.GetAwaiter().GetResult();
 
-    private static void Finish(IEnumerable<bool> steps) => _ = steps.LastOrDefault();
+    private static void Finish(IEnumerable<bool> steps) => _ = steps.ToList();
 
     private static byte[] BytesOf(string id) => Encoding.UTF8.GetBytes(id);
 

@@ -38,6 +38,10 @@ internal static class IndexKeys
 
     public static byte[] Reviews(long index) => EntitySpace.SharedKey(EntityRow.ClaimReview, Cells.BytesOf(index));
 
+    /// <summary>True for a row that the entities of other groups may have caused.</summary>
+    public static bool IsOfAllGroups(ReadOnlySpan<byte> key) => key.SequenceEqual(Catalog)
+        || key.StartsWith(EntitySpace.SharedKey(EntityRow.Claim)) || key.StartsWith(EntitySpace.SharedKey(EntityRow.ClaimReview));
+
     /// <summary>What follows <see cref="Entries"/>. It orders the rows of all groups, and is the cursor of a page.</summary>
     public static byte[] Position(ReadOnlySpan<byte> key, ReadOnlySpan<byte> id, int repetition) =>
         [.. key, .. id, 0, (byte)repetition, (byte)(id.Length >> 8), (byte)id.Length];

@@ -1,18 +1,18 @@
 namespace Actors.SimulatedBank;
 
 /// <param name="Mail">Shared among all members.</param>
-[Name("rename")] public sealed record Rename(int Number, string Mail) : IRequest<Entries>;
+[Name("member-rename")] public sealed record Rename(int Number, string Mail) : IRequest<Entries>;
 
-[Name("renamed")] public sealed record Renamed(int Number, string Mail);
+[Name("member-renamed")] public sealed record Renamed(int Number, string Mail);
 
-[Name("names")] public sealed record Names(Renamed[] All);
+[Name("member-names")] public sealed record Names(Renamed[] All);
 
-[Name("get-names")] public sealed record GetNames : IRequest<Names>;
+[Name("member-get-names")] public sealed record GetNames : IRequest<Names>;
 
 [Name("members")] public interface IMember;
 
 /// <param name="Version">The number of the member's events.</param>
-[Name("by-mail"), UniqueIndex] public sealed record ByMail([IndexKey] string Mail, [Summed] int Version);
+[Name("members-by-mail"), UniqueIndex] public sealed record ByMail([IndexKey] string Mail, [Summed] int Version);
 
 /// <summary>The release without the index. It could repeat a key, so it stores an address of its own.</summary>
 [PersistenceId("member-{id}")]

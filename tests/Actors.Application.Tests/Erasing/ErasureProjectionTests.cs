@@ -66,7 +66,8 @@ public sealed class ErasureProjectionTests : ErasureTest
     [KeepsNoPersonalData]
     private sealed class Asker(Entities<PostOffice> offices) : AtLeastOnceProjection<Resident>
     {
-        protected override Task HandleAsync(ProjectedEvent change, CancellationToken cancellation) => offices["near"].Ask(new Stamp(""));
+        protected override Task HandleAsync(ProjectedEvent change, CancellationToken cancellation) =>
+            offices["near"].Ask(new Stamp(""), cancellation);
     }
 
     [KeepsNoPersonalData]

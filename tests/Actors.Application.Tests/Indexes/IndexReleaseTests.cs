@@ -1,5 +1,4 @@
 using Actors.Backups;
-using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Replication;
 using Actors.Replication.Operations;

@@ -1,6 +1,5 @@
 using Actors.Indexes;
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json;
 using Actors.Persistence.IndexStore;
 using Actors.Replication.Operations;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Actors.Calls;
 using Actors.Persistence.IndexStore;
-using Actors.Replication;
 using Actors.ThinClients;
 using Actors.Wire;
 

@@ -16,7 +16,7 @@ internal sealed class Carts
     /// <summary>A cart of the template takes 256 items. So after this many, another cart of the same shard follows it.</summary>
     private const int ItemsPerCart = 250;
 
-    private static readonly IMessageExtractor Extractor = HashCodeMessageExtractor.Create(Shards, _ => null);
+    private static readonly HashCodeMessageExtractor Extractor = HashCodeMessageExtractor.Create(Shards, _ => null);
 
     private readonly History<KeyValueOperation, int> _history;
     private readonly Dictionary<string, string[]> _longest = [];

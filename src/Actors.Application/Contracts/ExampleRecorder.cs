@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
@@ -70,6 +71,19 @@ internal sealed class ExampleRecorder(ExampleReader reader)
         _ => null,
     };
 
+    // JSON writes A | B as the name of that combination, so the name must not gain a flag.
+    private static string? FlagsIn(Type type, string name)
+    {
+        if (!type.IsDefined(typeof(FlagsAttribute)) || !Enum.TryParse(type, name, ignoreCase: true, out var value))
+            return null;
+        var flags = Enum.GetValues(type).Cast<Enum>().Where(each => Int128.IsPow2(NumberOf(each)) && ((Enum)value).HasFlag(each));
+        return flags.Distinct().Count() is > 1 and var count ? $"as {count} flags" : null;
+
+        static Int128 NumberOf(Enum flag) => Int128.Parse(flag.ToString("D"), CultureInfo.InvariantCulture);
+    }
+
+    private static string? OrderOf(Type type) => CollectionType.Of(type).IsStack ? "a stack" : null;
+
     private Example ExampleOf(Schema? owner, SchemaPart part)
     {
         var example = new Example { Code = CodeOf(owner, part) is { } code && code != part.Name ? code : null };
@@ -87,8 +101,10 @@ internal sealed class ExampleRecorder(ExampleReader reader)
             return example with { Form = hasNumber ? "a number as its discriminator" : null };
         }
 
+        if (owner?.Kind is Schema.TextEnum)
+            return example with { Form = FlagsIn(owner.Type!, example.Code ?? part.Name) };
         if (part.Property is { } member)
-            example = WithDefault(example, owner!, part, member);
+            example = WithDefault(example, owner!, part, member) with { Form = OrderOf(member.PropertyType) };
         var hasValues = owner is null or { Kind: Schema.Union } || part.Property is not null;
         return hasValues && part.Schema.IsCompared ? WithValues(example, owner, part) : example;
     }

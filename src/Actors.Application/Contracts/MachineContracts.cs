@@ -54,6 +54,18 @@ internal static class MachineContracts
         return calls.Select(call => ((MethodInfo)call.Callee!, StoredNameOf(call.Previous?.Operand as string, machine))).Distinct();
     }
 
+    /// <summary>Also the constant names that reach their call through a field, a property or a helper.</summary>
+    public static IEnumerable<(MethodInfo Method, string Name)> NamesOf(Type machine)
+    {
+        var walk = new CodeWalk(machine);
+        var texts = new ConstantTexts(walk);
+        return
+            from method in walk.OwnMethods()
+            from call in walk.Read(method).Instructions.Where(each => IsCollection(each.Callee))
+            from name in texts.Of(method, call.Inputs.LastOrDefault() ?? [])
+            select ((MethodInfo)call.Callee!, StoredNameOf(name, machine)!);
+    }
+
     private static string? StoredNameOf(string? name, Type machine) =>
         name is null ? null : FormerNameAttribute.StoredNameOf(name, FormerNameAttribute.Of(machine));
 

@@ -56,7 +56,7 @@ internal sealed class NameSet(string program, Schema own, IReadOnlySet<string> c
     public string? WhyOrphaned(List<KeptContract> kept, RootCopy? cluster = null, NodeId node = default, List<SchemaPart>? found = null)
     {
         var recorded = kept.Where(each => each.Name == RowName).SelectMany(each => SchemaText.Read(each.Shape)[0].Schema.Parts).ToList();
-        var ofLastRelease = recorded.Count > 0 ? [] : GroupsOfContracts(kept, cluster, node).Concat(Counters());
+        var ofLastRelease = recorded.Count > 0 ? [] : GroupsOfContracts(kept, cluster, node).Concat(WithoutContracts());
         var earlier = recorded.Concat(ofLastRelease).Concat(found ?? []).Concat(CollectionsOfContracts(kept));
         var lines = Compare([.. earlier.Where(part => !IsDeleted(part))], new SchemaPart(RowName, own)).Distinct().ToList();
         return lines.Count == 0 ? null : string.Join("; ", lines);
@@ -103,9 +103,11 @@ internal sealed class NameSet(string program, Schema own, IReadOnlySet<string> c
         return new KeptContract(application, name, SchemaText.Write(new SchemaPart(name, names)));
     }
 
-    // A counter has no contract, so each one may have served in 0.5.0.
-    private IEnumerable<SchemaPart> Counters() => own.Parts.Where(part => part.Schema.Kind is Collections)
-        .Select(machine => PartOf(machine.Name, Collections, machine.Schema.Parts.Where(part => part.Schema.Kind is "counter")));
+    // No contract names a counter, or a collection whose name is no literal of its call. So each of these may have served in 0.5.0.
+    private IEnumerable<SchemaPart> WithoutContracts() =>
+        from machine in own.Parts.Where(part => part.Schema.Kind is Collections)
+        let literals = MachineContracts.CollectionsOf(machine.Schema.Type!).Where(each => each.Method.IsGenericMethod)
+        select PartOf(machine.Name, Collections, machine.Schema.Parts.ExceptBy(literals.Select(each => each.Name), part => part.Name));
 
     // A group that this node does not hold may be that of another program. A group that is gone gets the kind of a new one.
     private IEnumerable<SchemaPart> GroupsOfContracts(IEnumerable<KeptContract> kept, RootCopy? cluster, NodeId node)

@@ -48,12 +48,15 @@ internal sealed class AutomaticPurge(
         var now = node.Time.GetUtcNow();
         var cutoff = now - bound.Settling;
         var settled = await survey.ReadOpenAsync().ConfigureAwait(false);
-        settled.RemoveAll(each => each.Open.Time >= cutoff.ToUnixTimeMilliseconds());
+        settled.RemoveAll(each => each.Open.LastCopyAt >= cutoff.ToUnixTimeMilliseconds());
         var held = await survey.FindHoldersAsync(settled, stop).ConfigureAwait(false);
         obstacles.AddRange(held.Values.SelectMany(holders => holders).Select(holder => holder.Line));
         if (settled.Exists(each => each.Open.HasEvents))
             obstacles.Add("erased events are kept for a projection, until keep-deleted-events has passed");
-        var ready = settled.FindAll(each => !each.Open.HasEvents && !held.ContainsKey(each));
+
+        // An effect may have been delivered since the first read.
+        var unchanged = settled.Intersect(await survey.ReadOpenAsync().ConfigureAwait(false));
+        var ready = unchanged.Where(each => !each.Open.HasEvents && !held.ContainsKey(each)).ToList();
         if (!ready.Exists(each => each.Open.Time <= (now - bound.PurgeAfter).ToUnixTimeMilliseconds()))
             return null;
 
@@ -66,7 +69,7 @@ internal sealed class AutomaticPurge(
                 await messages.ExpireAsync(cutoff, stop).ConfigureAwait(false);
         }
 
-        log.Info("the nodes purge their files of {0} erasures, one node at a time", ready.Count);
+        log.Info("the nodes purge their files of erased data, one node at a time");
         return new Round(ready, node.Replication.NewPurge(ClusterAdmin.CopyLimit, stop), node.Time.GetTimestamp());
     }
 
@@ -75,7 +78,7 @@ internal sealed class AutomaticPurge(
         var scope = await node.Replication.PurgeScopeAsync(stop).ConfigureAwait(false);
         var result = await round.Purge.RunPacedAsync(scope).ConfigureAwait(false);
         await survey.CompleteAsync(round.Erasures).ConfigureAwait(false);
-        log.Info("the data of {0} erasures is purged from the files of {1}", round.Erasures.Count, string.Join(", ", result.Nodes));
+        log.Info("erased data is purged from the files of {0}", string.Join(", ", result.Nodes));
     }
 
     private sealed record Round(List<Erasure> Erasures, Purge Purge, long BegunAt);

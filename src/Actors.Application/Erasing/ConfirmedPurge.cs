@@ -82,7 +82,9 @@ internal sealed class ConfirmedPurge(ClusterNode node, ErasureSurvey survey, IRe
                 lines.Add($"entities in group '{group.Group}' may keep their replies to an erased one, until token-retention has passed");
         }
 
-        var before = DateTimeOffset.FromUnixTimeMilliseconds(lastErasure) + Aftermath;
+        var open = await survey.ReadOpenAsync().ConfigureAwait(false);
+        var lastCopy = open.Select(each => each.Open.LastCopyAt).Append(lastErasure).Max();
+        var before = DateTimeOffset.FromUnixTimeMilliseconds(lastCopy) + Aftermath;
         foreach (var topic in topics.Select(each => each.Retention).OfType<TopicRetention>())
         {
             if (topic.Log is { } log && await log.HasAnyBeforeAsync(before).ConfigureAwait(false))

@@ -21,12 +21,14 @@ internal sealed class HostedIndex(HostedClass owner, DeclaredIndex declared, Nam
     public long Code { get; } = owner.Class.FingerprintWith(upgrades, declared.Code);
 
     /// <summary>The members that can build the index have this role of Akka.</summary>
-    public string Role => $"actors-index-{Uri.EscapeDataString(Layout.Signature)}";
+    public string Role => RoleOf(Name, Layout.Hash);
 
     /// <summary>Those among them that make the same rows as this one.</summary>
     public string RoleOfCode => $"{Role}-{Code:x16}";
 
     private RowMaker Maker => field ??= declared.MakerWith(options);
+
+    public static string RoleOf(string name, long layout) => $"actors-index-{Uri.EscapeDataString($"{name}#{layout:x16}")}";
 
     /// <summary>An entity has one journal for the life of its process.</summary>
     public IndexGroups In(JournalGroups groups) => _groups ?? LazyInitializer.EnsureInitialized(ref _groups, () =>

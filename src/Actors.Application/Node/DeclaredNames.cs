@@ -46,8 +46,7 @@ internal static class DeclaredNames
 
     private static SchemaPart CollectionsOf(string group, Type machine)
     {
-        var names = MachineContracts.CollectionsOf(machine).Where(each => each.Name is not null)
-            .Select(each => (each.Name, Kind: each.Method.Name.ToLowerInvariant())).Distinct();
-        return NameSet.PartOf(group, NameSet.Collections, names.Select(each => NameSet.PartOf(each.Name!, each.Kind, [])), machine);
+        var names = MachineContracts.NamesOf(machine).Select(each => (each.Name, Kind: each.Method.Name.ToLowerInvariant())).Distinct();
+        return NameSet.PartOf(group, NameSet.Collections, names.Select(each => NameSet.PartOf(each.Name, each.Kind, [])), machine);
     }
 }

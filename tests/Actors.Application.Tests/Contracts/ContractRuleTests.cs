@@ -104,6 +104,11 @@ public sealed class ContractRuleTests
             "enum K { Up, Fee } record T(K K);"], null),
         ["a value that is inserted before a renamed one"] = (
             ["enum K { In, Out } record T(K K);", "enum K { In, Fee, Off } record T(K K);"], "which is Fee now"),
+        ["a stored name of flags that gains one"] = ([$"[Flags] {AsText} enum K {{ A = 1, B = 2, All = 3 }} record T(K K);",
+            $"[Flags] {AsText} enum K {{ A = 1, B = 2, C = 4, All = 7 }} record T(K K);"], "is written in another way (as 2 flags)"),
+        ["flags as text that grow"] = ([$"[Flags] {AsText} enum K {{ A = 1, B = 2, Both = 3 }} record T(K K);",
+            $"[Flags] {AsText} enum K {{ A = 1, B = 2, C = 4, Both = 3 }} record T(K K);"], null),
+        ["a list that becomes a stack"] = (["record T(List<int> A);", "record T(Stack<int> A);"], "is written in another way (a stack)"),
         ["flags that grow"] = (["[Flags] enum K { A = 1, B = 2, All = 3 } record T(K K);",
             "[Flags] enum K { A = 1, B = 2, C = 4, All = 7 } record T(K K);"], null),
         ["a name that is split in two"] = (["record T(string Name);", "record T(string First, string Last);"],

@@ -61,6 +61,13 @@ public sealed class RenameTests : IAsyncLifetime, IAsyncDisposable
         }
         """;
 
+    private static readonly (string Declaration, string Use)[] IndirectNames =
+    [
+        ("static readonly string Key = NAME;", "Counter(Key).Add(price)"),
+        ("static string Key => NAME;", "Counter(Key).Add(price)"),
+        ("long Add(int amount, string key) => Counter(key).Add(amount);", "Add(price, NAME)"),
+    ];
+
     private static readonly ConcurrentDictionary<string, Assembly> Releases = [];
 
     private readonly MixedCluster _cluster = new();
@@ -211,6 +218,13 @@ public sealed class RenameTests : IAsyncLifetime, IAsyncDisposable
             Assert.Null(FailureOf(Release("\"news\"", "\"news-\" + Environment.ProcessId")));
             Assert.Null(FailureOf(Release(".AddProjection<Mails>(\"mails\")", "")));
 
+            foreach (var (declaration, use) in IndirectNames)
+            {
+                File.Delete(file);
+                Assert.Null(FailureOf(WithCounter(declaration, use, "total")));
+                Assert.Contains("the counter 'total' is gone", FailureOf(WithCounter(declaration, use, "sum")));
+            }
+
             File.Delete(file);
             Assert.Null(FailureOf(Release("<Wallet>", "<OldPurse>")));
             Assert.Contains("replaces a persistent actor", FailureOf(Release()));
@@ -231,6 +245,9 @@ public sealed class RenameTests : IAsyncLifetime, IAsyncDisposable
     /// <param name="replacements">Pairs of an old text and a new one.</param>
     private static Assembly Release(params string[] replacements) => Releases.GetOrAdd(
         replacements.Chunk(2).Aggregate(Shop, (source, pair) => source.Replace(pair[0], pair[1])), source => CompiledCode.Of(source));
+
+    private static Assembly WithCounter(string declaration, string use, string name) =>
+        Release("Counter(\"total\").Add(price);", $"{use}; {declaration}".Replace("NAME", $"\"{name}\"", StringComparison.Ordinal));
 
     private static Assembly WithIds(string format) => Release("public class Wallet", $"[PersistenceId(\"{format}\")] public class Wallet");
 

@@ -73,6 +73,24 @@ public sealed class AutomaticPurgeTests : ErasureTest
     }
 
     [Fact]
+    public async Task A_message_that_a_late_effect_has_published_is_purged_too()
+    {
+        Hocon = "actors.erase-within = 10 s";
+        var node = await Cluster.StartNodeAsync(Declare);
+        var marker = NewMarker();
+        Street.IsBlocked = true;
+        await ResidentAt(node).Ask(new Relocate(marker, "topic"));
+        await ResidentAt(node).Ask(new ForgetResident());
+        await HealthIsAsync(node, HealthStatus.Degraded, "is not delivered yet");
+
+        Street.IsBlocked = false;
+
+        await ShowsAsync(node, Purged);
+        Assert.Contains("published", Street.Seen);
+        Assert.False(IsInFiles(marker));
+    }
+
+    [Fact]
     public async Task The_other_nodes_purge_while_one_is_down_and_the_erasure_is_complete_when_it_is_back()
     {
         Hocon = "actors.erase-within = 10 s";

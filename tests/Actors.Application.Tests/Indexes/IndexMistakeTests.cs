@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq.Expressions;
 using System.Net;
 using Actors.Indexes;
@@ -53,6 +54,8 @@ public sealed class IndexMistakeTests : IndexTest
         foreach (var target in refused)
             Assert.Equal(HttpStatusCode.BadRequest, (await http.GetAsync($"/{target}")).StatusCode);
 
+        var ofAnyCity = (await Cities.Where(row => row.City.StartsWith('O')).PageAsync(1)).Next;
+        await Assert.ThrowsAsync<ArgumentException>(() => Cities.Where(row => row.City.StartsWith("Os")).PageAsync(1, ofAnyCity));
         Assert.Contains("\"id\":\"b\"", await http.GetStringAsync($"/Oslo?after={cursor}"));
     }
 
@@ -101,7 +104,7 @@ public sealed class IndexMistakeTests : IndexTest
         string[] fixes =
         [
             "the index Unnamed needs a [Name]", "Unnamed.Link cannot be a key", "Unnamed.Euros cannot be [Summed]", "DateTime.UtcNow",
-            "Index of ByMail is never called: implement IIndexes<Customer, ByMail>",
+            "Index of ByMail is never called: implement IIndexes<Customer, ByMail>", "use ToLowerInvariant",
         ];
         Assert.All(fixes, fix => Assert.Contains(fix, refusal.Message));
     }
@@ -135,6 +138,9 @@ public sealed class IndexMistakeTests : IndexTest
     {
         public static void Index(Customer state, ICollection<ByMail> rows) => rows.Add(new(state.Mail));
 
-        public static void Index(Customer state, ICollection<Unnamed> rows) => rows.Add(new(new Uri(state.City), DateTime.UtcNow.Year));
+        [SuppressMessage("Globalization", "CA1304", Justification = "It is the mistake.")]
+        [SuppressMessage("Globalization", "CA1311", Justification = "It is the mistake.")]
+        public static void Index(Customer state, ICollection<Unnamed> rows) =>
+            rows.Add(new(new Uri(state.City.ToLower()), DateTime.UtcNow.Year));
     }
 }

@@ -113,6 +113,21 @@ public sealed class IndexReleaseTests : IndexTest
     }
 
     [Fact]
+    public async Task A_node_without_the_index_does_not_drop_it_while_another_member_has_it()
+    {
+        await using var cluster = new MixedCluster();
+        var old = await cluster.StartNodeAsync(app => app.AddEntity<PlainCustomer>("customers", shards: 2));
+        await old.Get<Entities<PlainCustomer>>()["ann"].Ask(new Customer("a"));
+        await cluster.StartClientAsync(app => app.AddEntity<IndexedCustomer>("customers", shards: 2));
+        var admin = HostParts.Of(old.System).IndexAdmin;
+
+        await Eventually.TrueAsync("the other member has the index", async () =>
+            (await admin.ListAsync(CancellationToken.None)).Indexes.Any(index => index is { Name: "by-mail", State: "elsewhere" }));
+
+        Assert.False(await admin.DropAsync("by-mail"));
+    }
+
+    [Fact]
     public async Task A_whole_backup_has_its_indexes_although_a_start_and_a_query_come_before_its_restore()
     {
         var repository = await FillAndBackUpAsync();

@@ -23,7 +23,7 @@ public sealed class KeyOrderTests
     public void Times_and_ids_keep_their_order()
     {
         Require(Gen.DateTimeOffset);
-        Require(Gen.DateTime);
+        Require(Gen.DateTime.Select(time => DateTime.SpecifyKind(time, DateTimeKind.Utc)));
         Require(Gen.DateOnly);
         Require(Gen.TimeOnly);
         Require(Gen.TimeSpan);
@@ -41,6 +41,7 @@ public sealed class KeyOrderTests
             row => row.IsOpen && row.Day == day && row.Seats < few, row => row.IsOpen && row.Day == day && row.Seats != null,
             row => row.IsOpen && row.Day == day && row.Seats == null, row => row.IsOpen && row.Day == day && row.Seats == few + 300,
             row => row.IsOpen && row.Day == day && row.Day == DayOfWeek.Friday,
+            row => row.IsOpen && row.Day == day && row.Seats.HasValue && row.Seats.Value > 7,
         ];
         var rows =
             Gen.Select(Gen.Bool, Gen.Enum<DayOfWeek>(), Gen.Byte[0, 50].Nullable(), (open, each, seats) => new Mixed(open, each, seats));
@@ -48,6 +49,22 @@ public sealed class KeyOrderTests
         Gen.Select(AnyOf(conditions), rows)
             .Sample((condition, row) => Assert.Equal(condition.Compile(preferInterpretation: true)(row), Chooses(condition, row)));
     }
+
+    [Fact]
+    public void A_local_time_has_the_key_of_its_instant() => Gen.Int[0, 400 * 24].Sample(hours =>
+    {
+        var instant = new DateTime(2027, 1, 1, 0, 0, 0, DateTimeKind.Utc).AddHours(hours);
+        Assert.True(Chooses(row => row.Value == instant, new Rising<DateTime>(instant.ToLocalTime())));
+    });
+
+    [Fact]
+    public void Texts_have_ranges() => Gen.String[Gen.Char["ab é"], 0, 3].Array[3].Sample(texts =>
+    {
+        Expression<Func<ByTag, bool>> condition =
+            row => string.CompareOrdinal(row.Tag, texts[0]) >= 0 && string.CompareOrdinal(texts[1], row.Tag) > 0;
+        var value = new ByTag(texts[2], City: "");
+        Assert.Equal(condition.Compile(preferInterpretation: true)(value), Chooses(condition, value));
+    });
 
     private static Gen<T> AnyOf<T>(params T[] values) => Gen.Int[0, values.Length - 1].Select(at => values[at]);
 

@@ -42,7 +42,7 @@ public sealed class TemplateUpTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(200, (await SendAsync(caller, HttpMethod.Put, "/carts/ann/milk")).Status);
         output.WriteLine($"the caller has waited {clock.Elapsed}");
 
-        await Expect(page.Locator("#entity-note")).ToContainTextAsync($"This is old, because n{owner} has stopped serving since.");
+        await Expect(page.Locator("#entity-note")).ToContainTextAsync($"This may be old, because n{owner} has not answered");
         await Expect(page.Locator("#events")).ToContainTextAsync($"n{owner} was paused.");
         await Expect(page.Locator("#events")).ToContainTextAsync($"n{owner} was evicted, because it was silent.");
         await Expect(page.Locator("#events")).ToContainTextAsync($"Callers at n{caller} waited up to");

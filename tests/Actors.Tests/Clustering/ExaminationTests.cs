@@ -80,6 +80,20 @@ public sealed class ExaminationTests
     }
 
     [Fact]
+    public void No_loss_is_advised_while_a_member_s_node_answers_for_other_groups()
+    {
+        using var cluster = new SimCluster(1, SimSettings.Of(3).WithMembers("stock", SimSettings.Names(3))).Begin();
+        var stock = cluster.Settings.Groups[0];
+        var own = cluster.Await(cluster["n1"].Admin.StatusAsync(stock.Id)).Where(each => each.Node.Value is "n1").ToList();
+
+        Assert.EndsWith("actors accept-loss --group stock", LineWith("n1"));
+        Assert.EndsWith("on n2, so ask again, and see Recovery in the manual if that lasts", LineWith("n2"));
+
+        string LineWith(string node) =>
+            new GroupDiagnosis(stock, root: null, own, isDirectoryStuck: false, running: [new(node)]).Trouble!.Line;
+    }
+
+    [Fact]
     public void A_first_start_and_a_group_name_the_nodes_that_they_wait_for()
     {
         using var cluster = new SimCluster(1, SimSettings.Of(2).WithMembers("stock", SimSettings.Names(3)));

@@ -81,7 +81,8 @@ internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<F
 
     private async Task AnswerAsync(HttpContext context, Exception failure, int status, string? detail)
     {
-        var isNotApplied = failure.IsNotApplied() && context.Features.Get<CausedWrites>() is { MayCount: false };
+        var hasStoredNothing = failure.IsNotApplied() || failure.Has(FailureMark.InvalidQuery);
+        var isNotApplied = hasStoredNothing && context.Features.Get<CausedWrites>() is { MayCount: false };
         context.Response.StatusCode = status;
         if (isNotApplied && status is Status503ServiceUnavailable)
             context.Response.Headers.RetryAfter = "1";

@@ -47,6 +47,8 @@ internal sealed class EntityBacklog : IBacklogRows
             return TakeInInbox(step.Kind, key, space);
 
         var isMessage = RowKeys.KindOf(key) is RowKind.Message && space.Get(key) is not null;
+        if (RowKeys.KindOf(key) is RowKind.EffectHead)
+            ErasureLedger.NoteEffect(space, () => OfferIn(space));
         var refusal = Typed.Take(step with { Key = key }, space);
         if (isMessage && space.Get(key) is null)
             EntityOutbox.OnSettled(space, key);

@@ -23,7 +23,7 @@ internal sealed class EntityCommits(ApplyContext context)
             var commit = EntityCommit.Decode(reader.Block());
             var space = EntitySpace.Of(context, commit.PersistenceId.Span);
             var record = IdRecord.Of(context.State, space.Id);
-            var list = _indexes.ListOf(commit, space);
+            var list = _indexes.ListOf(commit, space, record);
             var result = Check(commit, space, record);
             var index = 0L;
             if (result is CommitResult.Stored && list is not null)

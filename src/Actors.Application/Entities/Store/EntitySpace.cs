@@ -39,6 +39,9 @@ internal enum EntityRow : byte
     /// <summary>When the last erasure began, and when it was complete: see <see cref="ErasureLedger"/>.</summary>
     ErasureTimes = 45,
 
+    /// <summary>When an effect from before the last erasure has had its last step.</summary>
+    LateEffect = 46,
+
     /// <summary>This and the next kinds are in the space of the empty id, which all entities share.</summary>
     Expiry = 48,
     Receipt = 49,

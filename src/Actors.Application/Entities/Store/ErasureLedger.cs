@@ -1,5 +1,6 @@
 using System.Text;
 using Actors.Replication;
+using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
 using Actors.Typed;
 using Actors.Wire;
@@ -26,8 +27,11 @@ internal enum ErasureStep : byte
 /// <param name="HasEvents">True while its events are not all removed, as when they are kept for a projection.</param>
 internal sealed record OpenErasure(string Id, long Time, long Mark, long Place, bool HasEvents)
 {
+    /// <summary>The <see cref="Time"/>, or the later one at which an effect from before the erasure may have published its data.</summary>
+    public long LastCopyAt { get; init; } = Time;
+
     public static OpenErasure Read(ref ByteReader reader) =>
-        new(reader.Text(), reader.Int64(), reader.Int64(), reader.Int64(), reader.Bool());
+        new(reader.Text(), reader.Int64(), reader.Int64(), reader.Int64(), reader.Bool()) { LastCopyAt = reader.Int64() };
 
     public void Write(ByteWriter writer)
     {
@@ -36,6 +40,7 @@ internal sealed record OpenErasure(string Id, long Time, long Mark, long Place, 
         writer.Int64(Mark);
         writer.Int64(Place);
         writer.Bool(HasEvents);
+        writer.Int64(LastCopyAt);
     }
 }
 
@@ -46,6 +51,7 @@ internal static class ErasureLedger
     public const long NoneOpen = long.MaxValue;
 
     private static readonly byte[] TimesKey = EntitySpace.Key(EntityRow.ErasureTimes);
+    private static readonly byte[] LateEffectKey = EntitySpace.Key(EntityRow.LateEffect);
     private static readonly byte[] SearchKey = EntitySpace.SharedKey(EntityRow.ErasureSearch);
     private static readonly byte[] SearchEnd = [.. JournalKeys.Id([]), byte.MaxValue];      // UTF-8 never has this byte
     private static readonly int KindBytes = EntitySpace.SharedKey(EntityRow.OpenErasure).Length;
@@ -58,6 +64,14 @@ internal static class ErasureLedger
         space.Put(TimesKey, Pair(time, 0));
         state.Put(OpenKey(time, space.Id), Pair(mark, place));
         state.Put(UnlistedKey(space.Id), Pair(mark, space.Index));
+    }
+
+    /// <summary>Call it before a step of the entity's first effect.</summary>
+    public static void NoteEffect(EntitySpace space, Func<EffectOffer?> first)
+    {
+        var mark = space.Level >= JournalMachine.TenthLevel ? Erasures.LastIn(space) : 0;
+        if (mark > 0 && first() is { } effect && PayloadStamp.Split(effect.Value).Stamp.Erasure < mark)
+            space.Put(LateEffectKey, Cells.BytesOf(space.WallTime));
     }
 
     /// <summary>The time of the oldest open erasure, or <see cref="NoneOpen"/>. Null when there is nothing to do.</summary>
@@ -173,7 +187,10 @@ internal static class ErasureLedger
         var id = key.AsMemory(KindBytes + sizeof(long));
         var reader = new ByteReader(value);
         var hasEvents = Erasures.IsUnfinished(state, id.Span) || KeptRange.HasAny(state, id);
-        return new OpenErasure(Encoding.UTF8.GetString(id.Span), TimeIn(key), Mark: reader.Int64(), Place: reader.Int64(), hasEvents);
+        return new OpenErasure(Encoding.UTF8.GetString(id.Span), TimeIn(key), Mark: reader.Int64(), Place: reader.Int64(), hasEvents)
+        {
+            LastCopyAt = Math.Max(TimeIn(key), EntitySpace.Of(state, id.Span).CountAt(LateEffectKey)),
+        };
     }
 
     private static ListedErasure ListedIn(KeyValuePair<byte[], byte[]> row)

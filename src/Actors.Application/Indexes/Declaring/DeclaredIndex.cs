@@ -46,6 +46,14 @@ internal abstract class DeclaredIndex(Type entity, Type contract)
             yield return $"{twice.Key.Name} has two methods Index: keep one";
         foreach (var flaw in DeterminismCheck.FlawsOf(walk, indexes.SelectMany(index => index.Code), Cure))
             yield return flaw;
+        var local =
+            from method in walk.From(indexes.SelectMany(index => index.Code), method => !CodeWalk.Has<TrustedCodeAttribute>(method))
+            from call in method.Instructions
+            let cure = CureOfLocal(call.Callee)
+            where cure is not null
+            select $"an index calls {call.Callee!.Name}, whose result depends on the node's language or time zone: use {cure}";
+        foreach (var flaw in local.Distinct())
+            yield return flaw;
 
         var rows =
             from method in walk.Classes.SelectMany(each => each.GetMethods(StateFields.Own | BindingFlags.Static))
@@ -59,6 +67,15 @@ internal abstract class DeclaredIndex(Type entity, Type contract)
 
     /// <summary>A list of the records of a state, for a test.</summary>
     public abstract object RecordsOf(object state);
+
+    /// <summary>Null for a call that gives the same on each node.</summary>
+    private static string? CureOfLocal(MethodBase? callee) => (callee?.DeclaringType?.FullName, callee?.Name) switch
+    {
+        ("System.String", "ToLower" or "ToUpper") when callee!.GetParameters() is [] => $"{callee.Name}Invariant",
+        ("System.Char", "ToLower" or "ToUpper") when callee!.GetParameters() is [_] => $"{callee.Name}Invariant",
+        ("System.DateTime" or "System.DateTimeOffset", "ToLocalTime" or "get_LocalDateTime") => "UTC, or a named zone",
+        _ => null,
+    };
 
     private sealed class Typed<TEntity, TState, TRow>() : DeclaredIndex(typeof(TEntity), typeof(IIndexes<TState, TRow>))
         where TEntity : IIndexes<TState, TRow>

@@ -103,6 +103,7 @@ internal sealed class KeyPart(PropertyInfo member, IndexKeyAttribute options)
             case string text: WriteText(text, key); break;
             case Guid id: key.Raw(id.ToByteArray(bigEndian: true)); break;
             case DateTimeOffset time: WriteNumber(time.UtcTicks, key); break;
+            case DateTime { Kind: DateTimeKind.Local } time: WriteNumber(time.ToUniversalTime().Ticks, key); break;
             case DateTime time: WriteNumber(time.Ticks, key); break;
             case DateOnly date: WriteNumber(date.DayNumber, key); break;
             case TimeOnly time: WriteNumber(time.Ticks, key); break;

@@ -3,6 +3,7 @@ using Actors.EntityRuntime;
 using Actors.Persistence;
 using Actors.Persistence.IndexStore;
 using Actors.Replication.Operations;
+using Akka.Cluster;
 
 namespace Actors.Indexes;
 
@@ -38,17 +39,24 @@ internal sealed class IndexAdmin(
         foreach (var unused in others.GroupBy(each => each.Index.Definition.Id, each => each.Index))
         {
             var definition = unused.First().Definition;
-            documents.Add(new IndexDocument(
-                definition.Name, definition.Owner.Type, "unused", Unique: false, Keys: [], unused.Sum(each => each.Total.Rows)));
+            var state = IsOfOtherMember(definition) ? "elsewhere" : "unused";
+            var rows = unused.Sum(each => each.Total.Rows);
+            documents.Add(new IndexDocument(definition.Name, definition.Owner.Type, state, Unique: false, Keys: [], rows)
+            {
+                Stale = unused.Sum(each => each.Stale),
+                Failed = unused.Sum(each => each.Failed),
+                LeftOut = unused.Sum(each => each.LeftOut),
+            });
         }
 
         return new IndexList([.. documents.OrderBy(each => each.Name, StringComparer.Ordinal)]);
     }
 
-    /// <summary>Deletes the indexes with a name that this node does not know. False when there is none.</summary>
+    /// <summary>Deletes the indexes with a name that no member has. False when there is none.</summary>
     public async Task<bool> DropAsync(string name)
     {
-        var unused = (await FindUnusedAsync().ConfigureAwait(false)).FindAll(each => each.Index.Definition.Name == name);
+        var unused = (await FindUnusedAsync().ConfigureAwait(false))
+            .FindAll(each => each.Index.Definition.Name == name && !IsOfOtherMember(each.Index.Definition));
         await Task.WhenAll(unused.Select(each => each.Group.Indexes.DropAsync(each.Index.Definition))).ConfigureAwait(false);
         return unused.Count > 0;
     }
@@ -96,6 +104,9 @@ internal sealed class IndexAdmin(
         _ when groups.Any(each => each.Index is { Cursor: not null } or { HasOtherCode: true }) => "refreshing",
         _ => "ready",
     };
+
+    private bool IsOfOtherMember(IndexDefinition index) =>
+        Cluster.Get(host!.System).State.Members.Any(member => member.HasRole(HostedIndex.RoleOf(index.Name, index.Layout)));
 
     private async Task<string?> FindTroubleAsync(HostedIndex index, CancellationToken stop)
     {

@@ -6,8 +6,8 @@ internal sealed record IndexList(IReadOnlyList<IndexDocument> Indexes);
 
 /// <summary>One index in all groups of its journal.</summary>
 /// <param name="Entity">The name of its entities.</param>
-/// <param name="State">One of ready, refreshing, building, stale, failed and unused. The last one is unknown to this node.</param>
-/// <param name="Keys">The members of its key; empty when it is unused.</param>
+/// <param name="State">One of ready, refreshing, building, stale and failed. One that this node lacks is elsewhere or unused.</param>
+/// <param name="Keys">The members of its key; empty when this node lacks the index.</param>
 internal sealed record IndexDocument(string Name, string Entity, string State, bool Unique, IReadOnlyList<string> Keys, long Rows)
 {
     /// <summary>The ids that the build or the refresh has passed.</summary>

@@ -35,7 +35,7 @@ internal static class IndexEndpoints
         { Parameters = [Required("name")] },
         new("POST", Index + "/leave-out", Right.Operate, "leaveOutOfIndex", "Lets an index answer without a failed entity.", LeaveOutAsync)
         { Parameters = [Required("name"), Required("id")] },
-        new("DELETE", Index, Right.Operate, "dropIndex", "Deletes an index that this node's release does not have.", DropAsync)
+        new("DELETE", Index, Right.Operate, "dropIndex", "Deletes an index that no running release has.", DropAsync)
         { Parameters = [Required("name")] },
     ];
 
@@ -96,7 +96,7 @@ internal static class IndexEndpoints
         var id = query.Required("id", "the id of the entity");
         if (!await admin.LeaveOutAsync(index, id))
             throw new ProblemException(
-                Problem.BadParameter("id", $"must be an entity that has failed in '{index.Name}': see 'actors indexes'"));
+                Problem.BadParameter("id", $"'{id}' must be an entity that has failed in '{index.Name}': see 'actors indexes'"));
         request.Context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
@@ -106,9 +106,9 @@ internal static class IndexEndpoints
         var admin = AdminOf(request);
         if (!await admin.DropAsync(name))
         {
-            throw admin.All.Any(index => index.Name == name)
-                ? new ProblemException(
-                    Problem.BadParameter("name", "is an index of this release, which would build it again: remove it first"))
+            var indexes = (await admin.ListAsync(request.Context.RequestAborted)).Indexes;
+            throw indexes.Any(index => index.Name == name)
+                ? new ProblemException(Problem.BadParameter("name", $"'{name}' is an index of a running release: remove it first"))
                 : NotFound($"the journal has no index '{name}'");
         }
 

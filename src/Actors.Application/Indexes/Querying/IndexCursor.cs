@@ -7,7 +7,7 @@ namespace Actors.Indexes;
 /// <summary>The position of a page's last row, as a text for a URL. It works at each node, and after a restore.</summary>
 /// <remarks>
 /// It lacks the parts of the key that the query fixes, and must lie in the query's range. So not even a cursor with a right checksum
-/// reaches another row than the query itself does.
+/// reaches another row than the query itself does. The bounds of a range may move between two pages, as the present time does.
 /// </remarks>
 internal static class IndexCursor
 {
@@ -33,5 +33,5 @@ internal static class IndexCursor
     }
 
     private static byte[] ChecksumOf(ReadOnlySpan<byte> position, IndexLayout layout, KeyFilter filter) =>
-        XxHash3.Hash([.. Encoding.UTF8.GetBytes(layout.Signature), .. position], seed: filter.Prefix.Length);
+        XxHash3.Hash([.. Encoding.UTF8.GetBytes(layout.Signature), .. filter.Beginnings, .. position], seed: filter.Prefix.Length);
 }

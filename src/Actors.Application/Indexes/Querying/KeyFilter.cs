@@ -8,6 +8,9 @@ namespace Actors.Indexes;
 /// <param name="IsEquality">True when <paramref name="From"/> is the only value.</param>
 internal sealed record KeyBounds(int Part, byte[] From, byte[] To, bool IsEquality = false)
 {
+    /// <summary>True for the texts that begin with <see cref="From"/>.</summary>
+    public bool IsBeginning { get; init; }
+
     /// <summary>As in C#, null is neither less nor greater than anything.</summary>
     /// <exception cref="ArgumentException">No key can have the value.</exception>
     public static KeyBounds Of(IndexLayout layout, int part, ExpressionType comparison, object? value)
@@ -32,7 +35,7 @@ internal sealed record KeyBounds(int Part, byte[] From, byte[] To, bool IsEquali
     public static KeyBounds StartingWith(IndexLayout layout, int part, string? beginning)
     {
         var bytes = BytesOf(layout.Keys[part], beginning ?? throw KeyFilter.Invalid("StartsWith has got null: pass a text"))[..^1];
-        return new KeyBounds(part, bytes, IndexKeys.End(bytes));
+        return new KeyBounds(part, bytes, IndexKeys.End(bytes)) { IsBeginning = true };
     }
 
     private static byte[] BytesOf(KeyPart key, object? value)
@@ -102,6 +105,9 @@ internal sealed class KeyFilter
     public byte[] From { get; }
 
     public byte[] To { get; }
+
+    /// <summary>The bytes of each <c>StartsWith</c>.</summary>
+    public IEnumerable<byte> Beginnings => _conditions.Where(each => each.IsBeginning).SelectMany(each => each.From);
 
     /// <summary>True when the journal has a count and a sum of exactly these rows.</summary>
     public bool HasTotal => !HasRange && (Equalities == 0 || _layout.Keys[Equalities - 1].HasTotals);

@@ -1,11 +1,14 @@
 using System.Linq.Expressions;
 using System.Reflection;
+using System.Text.RegularExpressions;
 
 namespace Actors.Indexes;
 
 /// <summary>Turns the lambda of <c>Where</c> into conditions on the parts of a key. It refuses all that would need a scan.</summary>
-internal sealed class WhereParser(IndexLayout layout, ParameterExpression row) : ExpressionVisitor
+internal sealed partial class WhereParser(IndexLayout layout, ParameterExpression row) : ExpressionVisitor
 {
+    private static readonly MethodInfo CompareOrdinal = new Func<string, string, int>(string.CompareOrdinal).Method;
+
     private readonly List<KeyBounds> _conditions = [];
     private bool _hasMetRow;
 
@@ -69,6 +72,13 @@ internal sealed class WhereParser(IndexLayout layout, ParameterExpression row) :
                 Add(both.Left);
                 Add(both.Right);
                 break;
+            case BinaryExpression { Left: MethodCallExpression call, Right: ConstantExpression { Value: 0 } } comparison
+                when call.Method == CompareOrdinal:
+                CompareTexts(call, comparison.NodeType, condition);
+                break;
+            case MemberExpression { Member.Name: nameof(Nullable<>.HasValue) } test when PartOf(test.Expression) is { } part:
+                _conditions.Add(KeyBounds.Of(layout, part, ExpressionType.NotEqual, value: null));
+                break;
             case BinaryExpression comparison when PartOf(comparison.Left) is { } part:
                 Compare(part, comparison.NodeType, comparison.Right, condition);
                 break;
@@ -97,6 +107,14 @@ internal sealed class WhereParser(IndexLayout layout, ParameterExpression row) :
         _conditions.Add(KeyBounds.Of(layout, part, comparison, ValueOf(other)));
     }
 
+    private void CompareTexts(MethodCallExpression call, ExpressionType comparison, Expression whole)
+    {
+        if (PartOf(call.Arguments[0]) is { } left)
+            Compare(left, comparison, call.Arguments[1], whole);
+        else
+            Compare(PartOf(call.Arguments[1]) ?? throw Unsupported(whole), Mirrored(comparison), call.Arguments[0], whole);
+    }
+
     private void AddStart(int part, MethodCallExpression call)
     {
         var isOrdinal = call.Arguments is [_] or [_, ConstantExpression { Value: StringComparison.Ordinal }];
@@ -110,6 +128,8 @@ internal sealed class WhereParser(IndexLayout layout, ParameterExpression row) :
     {
         while (expression is UnaryExpression { NodeType: ExpressionType.Convert } cast && KeepsOrder(cast))
             expression = cast.Operand;
+        if (expression is MemberExpression { Member.Name: nameof(Nullable<>.Value), Expression: MemberExpression nullable })
+            expression = nullable;
         if (expression is not MemberExpression member || member.Expression != row)
             return null;
         var part = Array.FindIndex(layout.Keys, key => key.Member.Name == member.Member.Name);
@@ -122,7 +142,11 @@ internal sealed class WhereParser(IndexLayout layout, ParameterExpression row) :
         return _hasMetRow;
     }
 
+    [GeneratedRegex(@"value\([^)]*\)\.")]
+    private static partial Regex Closure();
+
     private NotSupportedException Unsupported(Expression condition) => new(
-        $"the index '{layout.Name}' cannot answer {condition}: compare {string.Join(", ", layout.Keys.Select(key => key.Member.Name))} "
-        + "with values of their own types, by ==, <, > or StartsWith, and join them by &&");
+        $"the index '{layout.Name}' cannot answer {Closure().Replace($"{condition}", "")}: compare "
+        + $"{string.Join(", ", layout.Keys.Select(key => key.Member.Name))} with values of their own types, by ==, <, >, StartsWith or "
+        + "string.CompareOrdinal, and join them by && or by a further Where");
 }

@@ -7,13 +7,17 @@ namespace Actors.Persistence.IndexStore;
 internal sealed class RowList
 {
     private readonly List<RowSet> _sets = [];
+    private bool _isStored;
     private bool _isChanged;
 
     /// <summary>Leaves out the rows of indexes that are gone.</summary>
-    public RowList(EntitySpace space, IndexCatalog catalog)
+    /// <param name="isNew">True saves the read, for an entity with neither a head nor an event.</param>
+    public RowList(EntitySpace space, IndexCatalog catalog, bool isNew = false)
     {
         Space = space;
-        for (var reader = new ByteReader(space.Get(IndexKeys.List)); reader.Remaining > 0;)
+        var row = isNew ? null : space.Get(IndexKeys.List);
+        _isStored = row is not null;
+        for (var reader = new ByteReader(row); reader.Remaining > 0;)
         {
             var set = RowSet.Decode(reader.Block());
             if (catalog.All.Exists(index => index.Number == set.Index))
@@ -44,9 +48,12 @@ internal sealed class RowList
             return;
         var row = new ByteWriter();
         _sets.ForEach(set => row.Block(set.Encode().Span));
-        if (row.Length > 0)
+        if (row.Length == 0)
+            Space.Delete(IndexKeys.List);
+        else if (_isStored)
             Space.Put(IndexKeys.List, row.ToArray());
         else
-            Space.Delete(IndexKeys.List);
+            Space.Add(IndexKeys.List, row.ToArray());
+        _isStored = row.Length > 0;
     }
 }

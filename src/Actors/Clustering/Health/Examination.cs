@@ -23,10 +23,12 @@ internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Deco
 
         var isDirectoryStuck = !byGroup[GroupSettings.Directory].Any(ReplicaStatus.Leads);
         var minority = MinorityView.Of(self.Id, self.Nodes, answers);
+        var running = answers.Select(replica => replica.Node).ToHashSet();
         var retired = only is null ? RetiredGroup.In(root?.Local.Copy) : [];
         var diagnoses = groups.Where(group => !retired.Exists(each => each.IsRetired && each.Has(group.Id)))
             .Select(group => self.SettingsOf(group.Id)).OfType<GroupSettings>()
-            .Select(group => new GroupDiagnosis(group, root?.Local, [.. byGroup[group.Id.Name]], isDirectoryStuck, minority is not null))
+            .Select(group => new GroupDiagnosis(
+                group, root?.Local, [.. byGroup[group.Id.Name]], isDirectoryStuck, isMinority: minority is not null, running))
             .ToList();
         var copies = RestoredCopy.UnfinishedIn(root?.Local.Copy).FindAll(copy => groups.Exists(group => copy.Has(group.Id)));
         var regions = new RegionSurvey(self.Balancers, root?.Local.Copy ?? RootCopy.Empty, answers);

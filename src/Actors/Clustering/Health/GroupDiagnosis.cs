@@ -13,12 +13,16 @@ internal sealed class GroupDiagnosis
     private readonly ReplicaStatus? _newest;
     private readonly List<NodeId> _missing;
     private readonly bool _isMinority;
+    private readonly IEnumerable<NodeId> _running;
 
     /// <param name="isDirectoryStuck">True when no directed group can change its view.</param>
     /// <param name="isMinority">True for a <see cref="MinorityView"/>. No line advises a loss then.</param>
+    /// <param name="running">The nodes that have answered for any group.</param>
     public GroupDiagnosis(
-        GroupSettings settings, LocalRoot? root, IReadOnlyList<ReplicaStatus> answers, bool isDirectoryStuck, bool isMinority = false)
+        GroupSettings settings, LocalRoot? root, IReadOnlyList<ReplicaStatus> answers, bool isDirectoryStuck, bool isMinority = false,
+        IEnumerable<NodeId>? running = null)
     {
+        _running = running ?? [];
         _isMinority = isMinority;
         _newest = answers.Where(replica => replica is { Members.Count: > 0, Role: not ReplicaRole.Outside })
             .MaxBy(replica => (ReplicaStatus.Leads(replica), replica.LastEpoch, replica.LastIndex, replica.Epoch));
@@ -130,7 +134,7 @@ internal sealed class GroupDiagnosis
             return Stuck(TroubleKind.Waiting, $"is out of service on {broken.Node}: {broken.Fault}");
         if (_record is { First: not null })
         {
-            var advice = LossAdvice($"; if all are gone: {Command}");
+            var advice = LatenessOf(_record.Nodes) ?? LossAdvice($"; if all are gone: {Command}");
             return Stuck(TroubleKind.Lost, $"has no copy that answers: it was on {Names(_record.Nodes)}{advice}");
         }
 
@@ -143,7 +147,7 @@ internal sealed class GroupDiagnosis
             return Stuck(TroubleKind.Waiting, $"waits for {Names(absent)}; if a machine is gone: actors nodes decommission --dead NAME");
         return absent.Count > 0
             ? Stuck(TroubleKind.NotBegun, $"has not begun: start {Names(absent)} with this group in the settings")
-            : Stuck(TroubleKind.NotBegun, $"has not begun: it needs {ReservedGroups.Root}, and enough nodes with it in their settings");
+            : Stuck(TroubleKind.NotBegun, $"has not begun: it needs {ReservedGroups.Root}, and enough nodes whose release has it");
     }
 
     private Trouble? OfQuorum() => Live < Quorum.Majority(Members.Count) ? OfPair() ?? NoQuorum() : null;
@@ -199,9 +203,15 @@ internal sealed class GroupDiagnosis
     private Trouble NoQuorum()
     {
         var absent = _newest!.Nodes.Except(_answers.Select(replica => replica.Node)).Union(_missing);
-        var advice = LossAdvice($"; if that is impossible: {Command}");
+        var advice = LatenessOf(_missing) ?? LossAdvice($"; if that is impossible: {Command}");
         return Stuck(TroubleKind.NoQuorum, $"has no quorum: bring back {Names(absent)}{advice}");
     }
+
+    // On a busy node, the answer of one replica may come too late. Its group may serve meanwhile.
+    private string? LatenessOf(IEnumerable<NodeId> holders) =>
+        holders.Intersect(_running).Except(_answers.Select(replica => replica.Node)).ToList() is [_, ..] late
+            ? $"; only other groups have answered on {Names(late)}, so ask again, and see Recovery in the manual if that lasts"
+            : null;
 
     private string LossAdvice(string advice) => _isMinority ? "" : advice;
 

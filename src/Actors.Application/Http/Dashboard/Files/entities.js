@@ -76,7 +76,7 @@ export function markOldEntity() {
   const isThere = member?.client ? member.reachable : isPresent(node);
   if (isThere)
     return;
-  say(note, `This is old, because ${node} has stopped serving since. ${line}`);
+  say(note, `This may be old, because ${node} has not answered at some time since. ${line}`);
   set(note, { "data-tone": "warn" });
 }
 

@@ -69,12 +69,17 @@ function join(first, second) {
   return { tone, text: `${first.text.replace(/\.$/, "")}. ${second.text}.` };
 }
 
+/** @param {string} group */
+const isWaiting = group => cluster.stuck.some(trouble => trouble.kind === "not-begun" && trouble.group === group);
+
 /** @returns {?Headline} null while all groups take writes */
 function outage() {
   const bad = (/** @type {string} */ text) => ({ tone: "bad", text });
   if (cluster.backup?.awaitedRestore)
     return bad("The cluster waits for its restore");
-  const groups = cluster.all;
+  // In a roll-out, a new group waits for the other nodes. That must not hide their condition.
+  const begun = cluster.all.filter(group => !isWaiting(group.name));
+  const groups = begun.length > 0 ? begun : cluster.all;
   const without = groups.filter(group => !group.members.some((/** @type {{ role: string }} */ member) => leads(member.role))).length;
   if (without > 0 && groups.length === 1)
     return bad("Nobody leads the group, so writes wait");
@@ -102,6 +107,9 @@ function condition() {
   const edges = (cluster.network?.edges ?? []).map(healthOfEdge).filter(([tone]) => tone !== "good");
   if (edges.length > 0)
     return { tone: "warn", text: list(edges.map(([, words]) => words)) };
+  const waiting = cluster.all.find(group => isWaiting(group.name));
+  if (waiting)
+    return { tone: "warn", text: `All nodes run, but the group ${waiting.name} has not begun` };
   if (cluster.all.some(group => healthOf(group)[0] !== "good"))
     return { tone: "info", text: "All nodes run. Some of them are still joining." };
   if (cluster.stuck.length > 0)

@@ -51,7 +51,7 @@ async function load() {
     /** @type {{ indexes: Index[] }} */
     const { indexes } = await (await send("GET", `${path}/indexes`, { patience: PATIENCE })).json();
     if (number === loads)
-      show(indexes.filter(index => index.state !== "unused"));
+      show(indexes.filter(index => index.keys.length > 0));
   } catch (error) {
     if (number !== loads)
       return;
@@ -65,9 +65,14 @@ function show(indexes) {
   element("indexes", HTMLElement).hidden = indexes.length === 0;
   keyed(choice, indexes.map(index => index.name), String, (/** @type {string} */ name) => html("option", { value: name }, name), () => {});
   select(choice, place("index"));
-  const index = indexes.find(each => each.name === choice.value);
-  if (!index)
+  const name = place("index") || choice.value;
+  const index = indexes.find(each => each.name === name);
+  if (!index) {
+    say(state, `This node has no index “${name}”.`);
+    set(state, { "data-tone": "warn" });
+    rows.body.replaceChildren();
     return;
+  }
   entity = index.entity;
   const progress = index.state === "building" ? `, and had passed ${count(index.walked)} of at most ${count(index.ids)} ids` : "";
   say(state, `At ${utc(Date.now())}, this index of ${entity} had ${count(index.rows)} rows. Its state was “${index.state}”${progress}.`);

@@ -1,6 +1,6 @@
-using Actors.Indexes;
 using System.Net;
 using System.Text.Json;
+using Actors.Indexes;
 using Actors.Persistence.IndexStore;
 using Actors.Replication.Operations;
 using Microsoft.AspNetCore.Builder;

@@ -237,7 +237,7 @@ public sealed class RenameTests : IAsyncLifetime, IAsyncDisposable
 
         string? FailureOf(Assembly release)
         {
-            var names = CompiledCode.NamesOf(typeof(object), CompiledCode.DeclarationIn(release));
+            var names = CompiledCode.NamesOf(release.GetType("Sales")!, CompiledCode.DeclarationIn(release));
             return Record.Exception(() => ContractFile.Verify([], names, file, updates: true))?.Message;
         }
     }

@@ -27,6 +27,9 @@ public partial class AlarmTests(ITestOutputHelper output)
     /// <summary>Only an application with an import has these. <c>ImportClusterTests</c> finds them there.</summary>
     private static readonly string[] OfImports = ["actors_import_failing", "actors_import_diverged"];
 
+    /// <summary>Only an application has this. <c>EntityLookTests</c> finds it there.</summary>
+    private static readonly string[] OfErasures = ["actors_erasure_overdue_seconds"];
+
     /// <summary>Only an application with fast failover has these. <c>ApplicationApiTests</c> finds them there.</summary>
     private static readonly string[] OfFailover =
         ["actors_failover_lease_held", "actors_failover_member_lease", "actors_failover_evictions_total"];
@@ -48,7 +51,7 @@ public partial class AlarmTests(ITestOutputHelper output)
             var scrapes = await Task.WhenAll(cluster.Nodes.Select(async node => (await node.Http.SendAsync(HttpMethod.Get, "/metrics")).Body));
             var exported = string.Concat(scrapes).Split('\n').Where(line => !line.StartsWith('#')).Select(line => Name().Match(line).Value).ToHashSet();
             var watched = Name().Matches(await File.ReadAllTextAsync(Rules)).Select(match => match.Value).Except(Later);
-            Assert.Empty(watched.Except(OfFailover).Except(OfImports).Except(exported));
+            Assert.Empty(watched.Except(OfFailover).Except(OfImports).Except(OfErasures).Except(exported));
             var scrape = scrapes[0];
             foreach (var group in (string[])["default", "cache", "leased"])
             {

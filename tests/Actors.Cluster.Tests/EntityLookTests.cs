@@ -72,6 +72,16 @@ public sealed class EntityLookTests(EntityLookTests.Shop shop, ITestOutputHelper
     }
 
     [Fact]
+    public async Task The_series_of_the_alarm_for_erasures_is_there_without_an_overdue_one()
+    {
+        using var http = new HttpNode(shop.Url, null);
+
+        var scrape = (await http.SendAsync(HttpMethod.Get, "/metrics")).Body;
+
+        Assert.Matches("""(?m)^actors_erasure_overdue_seconds\{[^}]*node="node"[^}]*\} 0""", scrape);
+    }
+
+    [Fact]
     public async Task An_entity_that_cannot_start_shows_its_events_and_the_reason()
     {
         await shop.Tickets["poisoned"].Ask(new Do("note", "poison"));

@@ -1,5 +1,6 @@
 using Actors.Benchmarks.Ageing;
 using Actors.Hosting;
+using Actors.Persistence.EntityStore;
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
@@ -64,7 +65,7 @@ public sealed class AgeingTests(ITestOutputHelper output) : IDisposable
 
     private async Task EraseEntitiesAsync(int perTurnover, int turnovers)
     {
-        const int RowsLeft = 5;
+        const int RowsLeft = 6;
         const int MostBytesLeft = 400;
         var subject = (EntityErasureSubject)Subject.Create("entity-erasures", 4 * perTurnover, TimeSpan.FromMilliseconds(20));
         subject.HasNewIds = true;
@@ -78,6 +79,7 @@ public sealed class AgeingTests(ITestOutputHelper output) : IDisposable
                 await subject.TurnOverAsync();
             var tombstones = HostParts.Of(system).Disk.SkippedTombstones;
             var admin = system.GetClusterAdmin();
+            await CompleteErasuresAsync(system);
             await admin.PurgeAsync();
 
             var left = (await admin.VerifyAsync(HostParts.Of(system).Journals.DefaultJournal)).Replicas.Single().Check!;
@@ -92,6 +94,18 @@ public sealed class AgeingTests(ITestOutputHelper output) : IDisposable
         finally
         {
             await host.StopAsync();
+        }
+    }
+
+    // This host has only the journal. In an application, the listing and the purge take these steps.
+    private static async Task CompleteErasuresAsync(ActorSystem system)
+    {
+        var groups = HostParts.Of(system).Journals.DataOf(JournalPlugins.Replicated.Journal).Known!;
+        foreach (var ledger in groups.Unchecked.Select(group => new ErasureJournal(group)))
+        {
+            await ledger.CompleteAsync(await ledger.ReadOpenAsync());
+            while (await ledger.ReadUnlistedAsync() is [_, ..] unlisted)
+                await ledger.NoteListedAsync(unlisted);
         }
     }
 

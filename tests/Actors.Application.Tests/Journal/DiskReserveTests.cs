@@ -1,4 +1,5 @@
 using Actors.Hosting.Projections;
+using Actors.Persistence.IndexStore;
 using Actors.Replication;
 using Actors.Typed;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -24,12 +25,25 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void A_full_journal_takes_only_deletions_its_layout_the_roster_and_subscriptions() => Assert.Equal(
+    public void A_full_journal_takes_only_deletions_its_layout_the_roster_subscriptions_and_the_steps_of_purges() => Assert.Equal(
         [
             JournalRequest.DeleteEvents, JournalRequest.DeleteSnapshots, JournalRequest.Found, JournalRequest.ChangeRoster,
             JournalRequest.Subscribe, JournalRequest.ExpireKeptEvents, JournalRequest.DropKeptEvents, JournalRequest.DiscardImport,
+            JournalRequest.ChangeErasures, JournalRequest.ChangeClaims,
         ],
         Enum.GetValues<JournalRequest>().Where(request => !new JournalMachine().AddsData([(byte)request])));
+
+    [Fact]
+    public void A_full_journal_takes_no_new_claim_and_lets_an_index_be_dropped()
+    {
+        var journal = new JournalMachine();
+        Assert.Equal(
+            [ClaimStep.Take, ClaimStep.Add],
+            Enum.GetValues<ClaimStep>().Where(step => journal.AddsData([(byte)JournalRequest.ChangeClaims, (byte)step])));
+        Assert.Equal(
+            [IndexCommand.Drop],
+            Enum.GetValues<IndexCommand>().Where(command => !journal.AddsData([(byte)JournalRequest.ChangeIndex, (byte)command])));
+    }
 
     [Fact]
     public void The_offsets_of_handlers_use_the_reserve() =>

@@ -209,6 +209,7 @@ public sealed class EntityProjectionTests : NotebookTest
         }
     }
 
+    [KeepsNoPersonalData]
     private sealed class OfArchives : AtLeastOnceProjection<Archive>
     {
         protected override Task HandleAsync(ProjectedEvent change, CancellationToken cancellation) => Task.CompletedTask;

@@ -37,7 +37,7 @@ public class SettingsTests
     [InlineData("node = n1", "nod = n1", "actors.nod is not a setting; did you mean node?")]
     [InlineData("node = n1", "node = n1, quorum = 3", "actors.quorum is not a setting; known are cluster, node, data-directory, memory, nodes, address, seeds, initial-nodes, cluster-id, tls, insecure, direct, http, telemetry, client, groups, keyspaces, zone, regions, region-delay, tags, balance, broadcast, links, edges, directory, store-dispatcher, relay-dispatcher, replica-dispatcher"
         + ", read-dispatcher, backup, restore-from, restore-backup, restore-time, restore-cluster, restore-skip, restore-map"
-        + ", call-timeout, disk-reserve, pause-inboxes, max-waiting-tells, allow-unsafe-akka")]
+        + ", restore-undo-erasures, erase-within, call-timeout, disk-reserve, pause-inboxes, max-waiting-tells, allow-unsafe-akka")]
     [InlineData("node = n1", "node = n4", "actors.node = 'n4' is not one of actors.nodes; did you mean n1?")]
     [InlineData("node = n1", "node = frontend", "actors.node = 'frontend' is not one of actors.nodes; known are n1, n2, n3")]
     [InlineData("node = n1", "node { }", "actors.node is a block, but needs a single value")]

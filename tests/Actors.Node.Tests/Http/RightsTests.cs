@@ -68,7 +68,7 @@ public sealed partial class RightsTests : IDisposable
 
         static int NeededFor(ApiRoute route) => route.Method == "GET"
             ? (route.Path.Split('/')[^1] is "backup" or "backups" or "runs" or "{run}" or "deletion" or "backlog" or "accept-loss"
-                or "shard-keys" or "state" or "items" or "waiting" ? 2 : 0)
+                or "shard-keys" or "state" or "items" or "waiting" or "check" ? 2 : 0)
             : route.Path.Split('/') is [_, _, "groups" or "keyspaces", _, "keys" or "puts" or "transactions" or "leases", ..]
                 || route.Path is "/v1/broadcast/{group}" or "/v1/distributions/{id}/invalidations" ? 1 : 2;
     }

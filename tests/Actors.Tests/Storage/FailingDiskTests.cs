@@ -74,8 +74,8 @@ public sealed class FailingDiskTests : IDisposable
         store.Append(1, 90, size: MiB, table: Table.State);
         await store.EraseAsync();
         var drive = new DriveInfo(disk.Data);
-        disk.Resize(megabytes: (int)((drive.TotalSize - drive.AvailableFreeSpace) / MiB) + 60);
-        var done = new TaskCompletionSource<string>();
+        disk.Resize(megabytes: (int)((drive.TotalSize - drive.AvailableFreeSpace) / MiB) + 3);      // less than one table file
+        var done = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         if (asksForRoom)
             store.Reclaimer.EraseIfRoom(done.SetResult);

@@ -13,6 +13,7 @@ public sealed class BankTests(ITestOutputHelper output) : IDisposable
     private const int Rounds = 4;
     private const int Customers = 6;
     private const int Payers = 100;
+    private const int Savers = 10;
     private const long Money = 100_000;
 
     private static readonly TimeSpan Round = TimeSpan.FromMinutes(5) / Rounds;
@@ -52,6 +53,7 @@ public sealed class BankTests(ITestOutputHelper output) : IDisposable
             Assert.InRange(audit.Journal, _confirmed, long.MaxValue);
             Assert.True(audit.Returned > before.Returned && audit.Totals.Declined > before.Totals.Declined, $"too little trade: {audit}");
             _confirmed = audit.Journal;
+            await CheckSavingsAsync();
             await CheckPaymentsAsync(payments, wasRestored: restores);
         }
 
@@ -79,6 +81,7 @@ public sealed class BankTests(ITestOutputHelper output) : IDisposable
             var (node, from, amount) = (_nodes[random.Next(3)].Http, random.Next(1_000), random.Next(1, 80));
             if (await node.SendAsync(HttpMethod.Post, $"/transfers/{from}/{random.Next(1_050)}/{amount}") is { Status: 200 })
                 Interlocked.Add(ref _confirmed, amount);
+            await node.SendAsync(HttpMethod.Post, $"/savings/{from % Savers}/transfers/{amount % Savers}/{amount}");
             var (payer, order) = (random.Next(Payers), $"o{random.NextInt64()}");
             if (random.Next(4) == 0 && await PayAsync(node, payer, order))
                 _orders[order] = payer;
@@ -92,6 +95,14 @@ public sealed class BankTests(ITestOutputHelper output) : IDisposable
 
     private static async Task<bool> PayAsync(HttpNode node, int payer, string order) =>
         await node.SendAsync(HttpMethod.Put, $"/accounts/{payer}/orders/{order}/7") is { Status: 200 };
+
+    private async Task CheckSavingsAsync()
+    {
+        var answers = await Task.WhenAll(Enumerable.Range(0, Savers).Select(id => _nodes[0].Http.SendAsync(HttpMethod.Get, $"/savings/{id}")));
+        var amounts = Array.ConvertAll(answers, answer => JsonElement.Parse(answer.Body).GetProperty("amount").GetInt64());
+        Assert.Equal(100 * Savers, amounts.Sum());
+        Assert.Contains(amounts, amount => amount != 100);
+    }
 
     private async Task CheckPaymentsAsync(HttpNode service, bool wasRestored)
     {

@@ -23,6 +23,10 @@ public sealed class VirtualTimeTests
         Simulate.ApplicationAsync<Ledger>(ApplicationSwarm.RunAsync, Swept(100) with { Arguments = [ApplicationSwarm.Shape] });
 
     [Fact]
+    public Task Transactions_on_lists_are_strictly_serializable_under_faults() =>
+        Simulate.ApplicationAsync<FixedList>(ListSwarm.RunAsync, Swept(50) with { Arguments = [ListSwarm.Shape] });
+
+    [Fact]
     public async Task A_failure_names_its_seed_its_fewest_faults_and_the_logs_of_all_nodes()
     {
         var options = Once with { Seeds = 20, Arguments = ["--Bug=timer"] };

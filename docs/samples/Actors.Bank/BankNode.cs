@@ -12,6 +12,7 @@ public static class BankNode
         builder.Services.AddSingleton(_ => new HttpClient { BaseAddress = payments });
         return builder.AddActors("bank", bank => bank
             .AddEntity<Teller>("tellers")
+            .AddEntity<Savings>("savings")
             .AddProjection<OrderBook>("totals")
             .AddKeyspace<Account>(Account.Keyspace, keyspace => keyspace with { Shards = 2 })
             .AddEffectHandler<CardPayments>(Account.Keyspace, new() { CallTimeout = TimeSpan.FromSeconds(5) }));

@@ -28,13 +28,17 @@ public static class BankRoutes
         bank.MapPut("/accounts/{id}/orders/{order}/{amount:min(1)}", (Accounts accounts, int id, string order, int amount) =>
             accounts.Of($"{id}").SubmitAsync(new Pay(order, amount)));
         bank.MapGet("/accounts/{id}/orders", (Accounts accounts, int id) => accounts.Of($"{id}").QueryAsync(new ShowOrders()));
+        bank.MapPost("/savings/{from}/transfers/{to}/{amount:min(1)}", (Entities<Savings> savings, int from, int to, int amount) =>
+            savings[$"{from}"].Ask(new MoveSavings(to, amount)));
+        bank.MapGet("/savings/{id}", (Entities<Savings> savings, int id) => savings[$"{id}"].Ask(new ShowSavings()));
         bank.MapGet("/audit", AuditAsync);
     }
 
     private static async Task<Audit> AuditAsync(ActorSystem system, Accounts accounts, TypedGroup<Order, long> book)
     {
         var journal = await PersistenceQuery.Get(system).ReadJournalFor<ReplicatedReadJournal>(ReplicatedReadJournal.Identifier)
-            .CurrentAllEvents(Offset.NoOffset()).RunAggregate(0L, (sum, next) => sum + ((Order)next.Event).Amount, system.Materializer());
+            .CurrentAllEvents(Offset.NoOffset())
+            .RunAggregate(0L, (sum, next) => sum + ((next.Event as Order)?.Amount ?? 0), system.Materializer());
         var totals = await book.QueryAsync(new ShowTotals());
         var all = await Task.WhenAll(Enumerable.Range(0, Account.Count).Select(id => accounts.Of($"{id}").QueryAsync(new Show())));
         return new Audit(journal, totals, all.Sum(a => a.Sent), all.Sum(a => a.Returned), all.Sum(a => a.Held), all.Sum(a => a.Balance));

@@ -60,7 +60,7 @@ internal sealed class AutomaticPurge(
         if (!ready.Exists(each => each.Open.Time <= (now - bound.PurgeAfter).ToUnixTimeMilliseconds()))
             return null;
 
-        await survey.ReleaseClaimsAsync(stop).ConfigureAwait(false);
+        await survey.SweepAsync(stop).ConfigureAwait(false);
         foreach (var group in await survey.GroupsAsync().ConfigureAwait(false))
             await group.ReleaseReceiptsAsync(cutoff.ToUnixTimeMilliseconds(), cutoff.ToUnixTimeMilliseconds()).ConfigureAwait(false);
         foreach (var topic in topics.Select(each => each.Retention))

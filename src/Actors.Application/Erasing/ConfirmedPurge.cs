@@ -31,7 +31,7 @@ internal sealed class ConfirmedPurge(ClusterNode node, ErasureSurvey survey, IRe
             unconfirmed.AddRange(await AwaitHoldersAsync(erasures, stop).ConfigureAwait(false));
             if (erasures.Count > 0)
             {
-                await survey.ReleaseClaimsAsync(stop).WaitAsync(stop).ConfigureAwait(false);
+                await survey.SweepAsync(stop).WaitAsync(stop).ConfigureAwait(false);
                 remains = await FindCopiesAsync(erasures.Max(each => each.Open.Time)).WaitAsync(stop).ConfigureAwait(false);
             }
         }

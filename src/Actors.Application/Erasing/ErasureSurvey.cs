@@ -5,6 +5,7 @@ using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Transactions;
 
 namespace Actors.Erasing;
 
@@ -86,11 +87,13 @@ internal sealed class ErasureSurvey(ClusterNode node, PluginData journal, IReadO
         }
     }
 
-    /// <summary>Removes the hashes of the unique keys that erased entities had.</summary>
-    public async Task ReleaseClaimsAsync(CancellationToken stop)
+    /// <summary>Removes the intents of open transactions, and the hashes of the unique keys that erased entities had.</summary>
+    public async Task SweepAsync(CancellationToken stop)
     {
-        if (await journal.FindAsync().ConfigureAwait(false) is { } groups)
-            await ClaimSweeper.SweepAllAsync(groups, stop).ConfigureAwait(false);
+        if (await journal.FindAsync().ConfigureAwait(false) is not { } groups)
+            return;
+        await groups.SweepAllAsync().ConfigureAwait(false);
+        await ClaimSweeper.SweepAllAsync(groups, stop).ConfigureAwait(false);
     }
 
     /// <summary>Records that no node's file has their data.</summary>

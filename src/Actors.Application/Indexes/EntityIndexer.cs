@@ -20,6 +20,9 @@ internal sealed class EntityIndexer(HostedIndex[] indexes, JournalGroups groups)
 
     private bool _hasEvents;
 
+    /// <summary>True when the journal has refused a draft, because it lacks an index or a claim.</summary>
+    public bool NeedsCure { get; set; }
+
     /// <param name="state">Null for an entity without events.</param>
     public void OnRecovered(object? state)
     {
@@ -88,6 +91,26 @@ internal sealed class EntityIndexer(HostedIndex[] indexes, JournalGroups groups)
         }
     }
 
+    /// <summary>Does for the draft of a transaction all that <see cref="CommitAsync"/> does before the commit.</summary>
+    /// <inheritdoc cref="CommitAsync" path="/exception"/>
+    public async ValueTask PrepareDraftAsync(JournalClient journal, EntityCommit commit, long run)
+    {
+        var owner = commit.PersistenceId.ToArray();
+        foreach (var rows in commit.Indexes)
+        {
+            var index = IndexOf(rows);
+            if (NeedsCure)
+                await CureAsync(index, rows).ConfigureAwait(false);
+            if (index.Definition.UsesClaims && rows.GainsKeys)
+                await index.Keys.TakeAsync(rows, owner, commit.Head.Version, run).ConfigureAwait(false);
+        }
+
+        NeedsCure = false;
+
+        Task CureAsync(IndexGroups index, RowSet rows) =>
+            index.Definition.UsesClaims ? ClaimHeldAsync(index, rows, commit) : index.DeclareAsync(journal);
+    }
+
     private IndexGroups IndexOf(RowSet rows) => indexes.Select(index => index.In(groups)).First(index => index.Definition.Id == rows.Index);
 
     // The journal then lists the entity as stale.
@@ -133,10 +156,14 @@ internal sealed class EntityIndexer(HostedIndex[] indexes, JournalGroups groups)
 
     private static async Task ClaimAllAsync(IndexGroups index, RowSet rows, EntityCommit commit)
     {
-        var owner = commit.PersistenceId.ToArray();
-        var epoch = (await index.AlignAsync().ConfigureAwait(false))[0].Epoch;
-        await index.Keys.AddAsync(rows, owner, commit.Head.Version, epoch).ConfigureAwait(false);
+        await ClaimHeldAsync(index, rows, commit).ConfigureAwait(false);
         if (rows.GainsKeys)
-            await index.Keys.TakeAsync(rows, owner, commit.Head.Version).ConfigureAwait(false);
+            await index.Keys.TakeAsync(rows, commit.PersistenceId.ToArray(), commit.Head.Version).ConfigureAwait(false);
+    }
+
+    private static async Task ClaimHeldAsync(IndexGroups index, RowSet rows, EntityCommit commit)
+    {
+        var epoch = (await index.AlignAsync().ConfigureAwait(false))[0].Epoch;
+        await index.Keys.AddAsync(rows, commit.PersistenceId.ToArray(), commit.Head.Version, epoch).ConfigureAwait(false);
     }
 }

@@ -17,9 +17,10 @@ internal sealed class UniqueKeys(IndexGroups index)
 
     /// <summary>Claims the gained keys. Rows are in the order of their keys, so no two entities wait for each other.</summary>
     /// <param name="version">The version that the commit names.</param>
+    /// <param name="run">That of the transaction; usually 0.</param>
     /// <exception cref="KeyTakenException">Another entity holds one.</exception>
     /// <exception cref="IndexIncompleteException">An entity may hold a key without a claim.</exception>
-    public async Task TakeAsync(RowSet rows, byte[] owner, long version)
+    public async Task TakeAsync(RowSet rows, byte[] owner, long version, long run = 0)
     {
         var groups = await index.AlignAsync().ConfigureAwait(false);
         if (!Array.TrueForAll(groups, each => each.HasAllKeys))
@@ -27,7 +28,7 @@ internal sealed class UniqueKeys(IndexGroups index)
         BeginEpoch(rows, groups[0].Epoch);
         foreach (var row in rows.Rows.Where(row => row is { IsGained: true, IsClaimed: false }))
         {
-            await TakeAsync(Claim.Of(Definition, row.Key, owner) with { Version = version }).ConfigureAwait(false);
+            await TakeAsync(Claim.Of(Definition, row.Key, owner) with { Version = version, Run = run }).ConfigureAwait(false);
             row.IsClaimed = true;
         }
     }
@@ -82,6 +83,8 @@ internal sealed class UniqueKeys(IndexGroups index)
         var all = await HomeOf(claim).ReadClaimsAsync(claim, from: []).ConfigureAwait(false);
         foreach (var rival in all.Items.Where(other => !other.Owner.SequenceEqual(claim.Owner)))
         {
+            if (claim.Run != 0 && rival.Run == claim.Run)
+                throw new KeyTakenException(Definition.Name);       // a fence would only make the transaction run again
             var result = await TryReleaseAsync(rival, question).ConfigureAwait(false);
             if (result is ClaimResult.Held)
                 throw new KeyTakenException(Definition.Name);

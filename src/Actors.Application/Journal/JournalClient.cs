@@ -3,6 +3,7 @@ using Actors.Persistence.EntityStore;
 using Actors.Persistence.Import;
 using Actors.Persistence.IndexStore;
 using Actors.Persistence.Projections;
+using Actors.Persistence.TransactionStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Wire;
@@ -28,6 +29,8 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     public EntityJournal Entities => field ?? LazyInitializer.EnsureInitialized(ref field, () => new EntityJournal(this));
 
     public IndexJournal Indexes => field ?? LazyInitializer.EnsureInitialized(ref field, () => new IndexJournal(this));
+
+    public TransactionJournal Transactions => field ?? LazyInitializer.EnsureInitialized(ref field, () => new TransactionJournal(this));
 
     public WaiterSigns Waiters => field ?? LazyInitializer.EnsureInitialized(ref field, () => new WaiterSigns(this));
 
@@ -335,7 +338,8 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     public async ValueTask<Content> StoreAsync(ReadOnlyMemory<byte> content) =>
         content.Length <= Content.MaxInline ? new Content(0, 0, content) : await SendPartsAsync(content).ConfigureAwait(false);
 
-    private async Task<Content> SendPartsAsync(ReadOnlyMemory<byte> content)
+    /// <summary>Stores content in parts, however small it is.</summary>
+    public async Task<Content> SendPartsAsync(ReadOnlyMemory<byte> content)
     {
         var (upload, part) = (0L, 0);
         for (; part * Uploads.PartBytes < content.Length; part++)
@@ -354,7 +358,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     /// <summary>Submits a command, in parts if it is too large for one entry.</summary>
     public async Task<ReadOnlyMemory<byte>> SubmitAsync(ByteWriter command)
     {
-        var isOfEntities = (JournalRequest)command.Written[0] is JournalRequest.CommitEntities;
+        var isOfEntities = ((JournalRequest)command.Written[0]).IsOfEntities();
         if (command.Length > Uploads.PartBytes + 64)
         {
             var parts = await SendPartsAsync(command.Memory).ConfigureAwait(false);

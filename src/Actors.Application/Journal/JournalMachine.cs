@@ -3,6 +3,7 @@ using Actors.Persistence.EntityStore;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
 using Actors.Persistence.IndexStore;
+using Actors.Persistence.TransactionStore;
 using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
@@ -76,7 +77,7 @@ internal sealed class JournalMachine
     {
         JournalRequest.DeleteEvents or JournalRequest.DeleteSnapshots or JournalRequest.Found or JournalRequest.ChangeRoster => false,
         JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents or JournalRequest.DropKeptEvents => false,
-        JournalRequest.DiscardImport or JournalRequest.ChangeErasures => false,
+        JournalRequest.DiscardImport or JournalRequest.ChangeErasures or JournalRequest.SettleTransactions => false,
         JournalRequest.ChangeIndex => command is not [_, (byte)IndexCommand.Drop, ..],
         JournalRequest.ChangeClaims => command is [_, (byte)ClaimStep.Take or (byte)ClaimStep.Add, ..],     // the first step decides
         _ => true,
@@ -171,9 +172,13 @@ internal sealed class JournalMachine
                 new IndexCommands(context).Apply(ref reader, answer);
                 break;
             case JournalRequest.ChangeClaims when context.State.Level >= TenthLevel: new Claims(context).Apply(ref reader, answer); break;
+            case JournalRequest.CommitTransactions or JournalRequest.SettleTransactions when context.State.Level >= TenthLevel:
+                new TransactionCommands(context).Apply(ref reader, answer);
+                break;
             case JournalRequest.ChangeErasures when context.State.Level >= TenthLevel:
                 ErasureLedger.Apply(ref reader, context, answer);
                 break;
+            case JournalRequest.CommitTransactions or JournalRequest.SettleTransactions or JournalRequest.ReadTransactions:
             case JournalRequest.ChangeIndex or JournalRequest.ChangeClaims or JournalRequest.ReadIndex:
             case JournalRequest.ChangeErasures or JournalRequest.ReadUpkeep or JournalRequest.ReadErasures:
             case JournalRequest.CommitEntities or JournalRequest.ReadEntity or JournalRequest.MarkParcel or JournalRequest.NoteWaiter:
@@ -225,6 +230,7 @@ internal sealed class JournalMachine
             case JournalRequest.ReadSummariesWithSums: IdSummary.Answer(ref reader, state, answer, withEventSums: true); break;
             case JournalRequest.ReadEntity: EntityQueries.Answer(ref reader, state, answer); break;
             case JournalRequest.ReadIndex: IndexQueries.Answer(ref reader, state, answer); break;
+            case JournalRequest.ReadTransactions: TransactionRows.Answer(ref reader, state, answer); break;
             case JournalRequest.ReadOwners: StreamQueries.AnswerOwners(ref reader, state, answer); break;
             case JournalRequest.ReadDeletions: StreamQueries.AnswerDeletions(ref reader, state, answer); break;
             case JournalRequest.ListIds: Listings.Ids(ref reader, state, answer); break;
@@ -240,6 +246,7 @@ internal sealed class JournalMachine
     {
         JournalRequest.ReadHighest or JournalRequest.ReadEvents or JournalRequest.ReadOwners => QueryReads.Lookup,
         JournalRequest.ReadSnapshot or JournalRequest.ReadPart or JournalRequest.ReadEntity => QueryReads.Lookup,
+        JournalRequest.ReadTransactions => query is [_, (byte)TransactionQuery.Validate, ..] ? QueryReads.Lookup : QueryReads.Scan,
         JournalRequest.ReadIndex => IndexQueries.ReadsOf(query[1..]),
         JournalRequest.ReadAll or JournalRequest.ReadSlice or JournalRequest.ReadIds => QueryReads.Scan,
         JournalRequest.ListIds or JournalRequest.ListSnapshots or JournalRequest.ReadDeletions => QueryReads.Scan,

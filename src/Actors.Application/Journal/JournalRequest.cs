@@ -62,6 +62,10 @@ internal enum JournalRequest : byte
     /// <summary>Some <see cref="IndexStore.ClaimStep"/>s, each with its own answer.</summary>
     ChangeClaims = 31,
 
+    /// <summary>This and the next one have any number of <see cref="TransactionStore.TransactionStep"/>s. They need level 10.</summary>
+    CommitTransactions = 32,
+    SettleTransactions = 33,
+
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,
@@ -84,4 +88,12 @@ internal enum JournalRequest : byte
     ReadUpkeep = 83,
     ReadErasures = 84,
     ReadIndex = 90,
+    ReadTransactions = 91,
+}
+
+internal static class JournalRequests
+{
+    /// <summary>Such a command may store timers and messages, so its entry needs a wall time.</summary>
+    public static bool IsOfEntities(this JournalRequest request) =>
+        request is JournalRequest.CommitEntities or JournalRequest.CommitTransactions or JournalRequest.SettleTransactions;
 }

@@ -27,10 +27,7 @@ internal static class Uploads
         }
         else if (context.State.Get(JournalKeys.Upload(upload)) is null)
             throw new CommandRejectedException($"the parts sent before were removed, because none had come for {Patience.TotalHours} h");
-        var open = new ByteWriter(12);
-        open.Int64(context.Timestamp.ToUnixTimeMilliseconds());
-        open.Int32(part + 1);
-        context.State.Put(JournalKeys.Upload(upload), open.ToArray());
+        Open(context, upload, part + 1);
         context.State.Put(JournalKeys.Part(upload, part), bytes.ToArray());
         return upload;
     }
@@ -55,11 +52,27 @@ internal static class Uploads
     public static byte[] Take(IStateSpace state, in Content content)
     {
         Keep(state, content);
-        var whole = new ByteWriter(content.Parts * PartBytes);
-        for (var part = 0; part < content.Parts; part++)
-            whole.Raw(state.Get(JournalKeys.Part(content.Upload, part)));
+        var whole = Read(state, content);
         Remove(state, content);
         return whole.ToArray();
+    }
+
+    /// <summary>The bytes of a content, also without parts. It changes nothing.</summary>
+    public static ReadOnlyMemory<byte> Read(IStateReader state, in Content content)
+    {
+        if (content.Upload == 0)
+            return content.Bytes;
+        var whole = new ByteWriter(content.Parts * PartBytes);
+        for (var part = 0; part < content.Parts; part++)
+            whole.Raw(state.Get(JournalKeys.Part(content.Upload, part)) ?? throw new CommandRejectedException(Deleted.Text));
+        return whole.Memory;
+    }
+
+    /// <summary>Takes a <see cref="Keep"/> back. The same command must keep or drop the upload again.</summary>
+    public static void Reopen(ApplyContext context, in Content content)
+    {
+        if (content.Upload != 0)
+            Open(context, content.Upload, content.Parts);
     }
 
     /// <summary>Removes the parts of an upload that no record will refer to.</summary>
@@ -89,6 +102,14 @@ internal static class Uploads
             return false;
         Drop(state, JournalKeys.NumberOf(key));
         return true;
+    }
+
+    private static void Open(ApplyContext context, long upload, int parts)
+    {
+        var open = new ByteWriter(12);
+        open.Int64(context.Timestamp.ToUnixTimeMilliseconds());
+        open.Int32(parts);
+        context.State.Put(JournalKeys.Upload(upload), open.ToArray());
     }
 
     private static (DateTimeOffset Time, int Parts) ReadOpen(byte[] open)

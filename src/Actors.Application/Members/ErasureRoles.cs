@@ -6,11 +6,13 @@ using Akka.Cluster;
 
 namespace Actors.Persistence.Members;
 
-/// <summary>Finds the members that would mishandle an erasure. Akka's roles tell that from the moment in which a member joins.</summary>
+/// <summary>Finds the members that would mishandle an erasure or a transaction. Akka's roles tell that as soon as a member joins.</summary>
 internal sealed class ErasureRoles(ActorSystem system, IHostedNode host)
 {
     /// <summary>The member knows erasures, and the contexts of messages, timers and effects.</summary>
     public const string Known = "actors-knows-erasures";
+
+    public const string KnowsTransactions = "actors-knows-transactions";
 
     /// <summary>The roles of the members that run entities begin with this.</summary>
     public const string EntityPrefix = "actors-entity-";
@@ -27,6 +29,9 @@ internal sealed class ErasureRoles(ActorSystem system, IHostedNode host)
     /// <remarks>Such a client node greets as the last release does, so only its roles show it.</remarks>
     public string? FindOlderMember() => Find(static member =>
         !member.HasRole(Known) && member.Roles.Any(role => role is AkkaMembers.Role || IsOfEntity(role)));
+
+    /// <summary>Null for none. Such a member would not wait for an intent.</summary>
+    public string? FindMemberWithoutTransactions() => Find(static member => !member.HasRole(KnowsTransactions) && member.Roles.Any(IsOfEntity));
 
     public string? FindReader(string projection) => Find(member => member.HasRole(OfProjection(projection)));
 

@@ -16,6 +16,7 @@ using Actors.Persistence.Members;
 using Actors.Persistence.Monitoring;
 using Actors.Persistence.Projections;
 using Actors.ThinClients;
+using Actors.Transactions;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Cluster;
@@ -146,6 +147,7 @@ internal static class ApplicationParts
             Recoveries = parts.Recoveries,
             Inboxes = parts.Inboxes,
             Erasures = parts.ErasureRoles,
+            Transactions = new TransactionHost(parts.ErasureRoles, parts.LogOf<EntityRef>()),
             OnErased = parts.Plan.Find<ErasureFeature>()!.OnErased,
             Ids = parts.Plan.Features.OfType<IEntityFeature>().ToDictionary(feature => feature.Type, feature => feature.Ids),
             Indexes = parts.HostedIndexes.ToLookup(index => index.Owner.Name),

@@ -10,6 +10,7 @@ using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
 using Actors.Persistence.Members;
 using Actors.ThinClients;
+using Actors.Transactions;
 using Actors.Wire;
 using Akka.Cluster.Hosting;
 using Akka.Configuration;
@@ -143,6 +144,8 @@ internal sealed class ApplicationPlanner(ActorsBuilder declared, AkkaConfigurati
             Add(() => new InboxFeature());
         if (declared.Durable.Values.Any(entity => entity.Class.Indexes.Length > 0))
             Add(() => new IndexFeature(declared, services));
+        if (declared.Durable.Values.Any(entity => entity.Class.HasTransactions))
+            Add(() => new TransactionFeature());
 
         Add(() => new BacklogHealth(declared.Durable.Values));
         Add(() => new ErasureFeature(declared));

@@ -67,6 +67,7 @@ internal static class EntityCommand
         [
             ["entity", Cell($"{entity.Type} '{entity.Id}', stored as '{entity.PersistenceId}' in group {entity.Group}")],
             ["node", entity.Node ?? "none has its shard, or that node does not answer"],
+            .. entity.Holder is { } holder ? [["held by", Cell(holder)]] : Array.Empty<string[]>(),
             entity.Failure is { } failure ? ["fails", Cell(failure)] : ["state", Cell(entity.State)],
         ]),
         "",

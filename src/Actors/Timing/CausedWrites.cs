@@ -16,8 +16,10 @@ internal class CausedWrites
     public static CausedWrites? NoteCall()
     {
         var current = Ambient.Value;
-        if (current is not null)
-            Interlocked.Increment(ref current._calls);
+        if (current is null)
+            return null;
+        current.RequireMayWrite();
+        Interlocked.Increment(ref current._calls);
         return current;
     }
 
@@ -26,4 +28,9 @@ internal class CausedWrites
 
     /// <summary>It lasts until the end of the calling <c>async</c> method.</summary>
     public void MakeCurrent() => Ambient.Value = this;
+
+    /// <exception cref="InvalidOperationException">The code must make no such call.</exception>
+    protected virtual void RequireMayWrite()
+    {
+    }
 }

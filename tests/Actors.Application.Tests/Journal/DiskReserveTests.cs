@@ -29,7 +29,7 @@ public sealed class DiskReserveTests
         [
             JournalRequest.DeleteEvents, JournalRequest.DeleteSnapshots, JournalRequest.Found, JournalRequest.ChangeRoster,
             JournalRequest.Subscribe, JournalRequest.ExpireKeptEvents, JournalRequest.DropKeptEvents, JournalRequest.DiscardImport,
-            JournalRequest.ChangeErasures, JournalRequest.ChangeClaims,
+            JournalRequest.ChangeErasures, JournalRequest.ChangeClaims, JournalRequest.SettleTransactions,
         ],
         Enum.GetValues<JournalRequest>().Where(request => !new JournalMachine().AddsData([(byte)request])));
 

@@ -11,11 +11,15 @@ internal static class ApplicationSeeds
 
     private const string AnyScenario = "any";
 
+    /// <summary>This name stands for the <see cref="ListSwarm"/>.</summary>
+    private const string Transactions = "Transactions";
+
     private static readonly StrongBox<string?> Mistake = new();
 
     public static async Task<Finding> SearchAsync(Job job)
     {
-        var options = new SimulateOptions { Arguments = [ApplicationSwarm.Shape, job.Scenario ?? AnyScenario, job.Mistake ?? "none"] };
+        var shape = job.Scenario is Transactions ? ListSwarm.Shape : ApplicationSwarm.Shape;
+        var options = new SimulateOptions { Arguments = [shape, job.Scenario ?? AnyScenario, job.Mistake ?? "none"] };
         var swarm = SeedJob.Of(typeof(ApplicationSwarm).Assembly, RunAsync, options);
         for (var seed = (int)job.From; seed <= job.To; seed++)
         {
@@ -33,6 +37,8 @@ internal static class ApplicationSeeds
     {
         Mistake.Value = cluster.Arguments[^1];
         AppContext.SetData(Job.SwitchName, Mistake);
+        if (cluster.Arguments[^2] is Transactions)
+            return ListSwarm.RunAsync(cluster);
 
         // Seed 0 warms the process up, so it always runs.
         var scenario = cluster.Seed == 0 ? AnyScenario : cluster.Arguments[^2];

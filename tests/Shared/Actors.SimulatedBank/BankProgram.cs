@@ -4,7 +4,7 @@ using Akka.Remote.Hosting;
 
 namespace Actors.SimulatedBank;
 
-/// <summary><c>--Shape</c> chooses the host: a web application, a <c>worker</c>, the <c>swarm</c>, or its <c>front</c>.</summary>
+/// <summary><c>--Shape</c> chooses the host: the web application, a <c>worker</c>, the <c>swarm</c>, its <c>front</c>, or <c>lists</c>.</summary>
 internal static class BankProgram
 {
     private static Task Main(string[] args) => new ConfigurationBuilder().AddCommandLine(args).Build()["Shape"] switch
@@ -12,6 +12,7 @@ internal static class BankProgram
         "worker" => Worker().RunAsync(),
         "swarm" => Swarm(args).RunAsync(),
         "front" => FrontEnd(args).RunAsync(),
+        "lists" => NumberLists(args).RunAsync(),
         _ => Web(args).RunAsync(),
     };
 
@@ -54,6 +55,13 @@ internal static class BankProgram
     {
         var builder = Host.CreateApplicationBuilder(args);
         builder.AddActorsClient("swarm", front => front.AddTopic<Append>("news")).Services.AddHostedService<NewsListener>();
+        return builder.Build();
+    }
+
+    private static IHost NumberLists(string[] args)
+    {
+        var builder = Host.CreateApplicationBuilder(args);
+        builder.AddActors("lists", all => Lists.AddTo(all)).Services.AddSingleton<Lists>();
         return builder.Build();
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Actors.Persistence.EntityStore;
+using Actors.Transactions;
 using Akka.Actor;
 
 namespace Actors.EntityRuntime;
@@ -25,10 +26,16 @@ internal sealed class CallOrigin(string entity, RequestId request, IReadOnlyList
 
     public CallerContext Context { get; init; } = CallerContext.Empty;
 
+    /// <summary>Null unless the handler runs in a transaction.</summary>
+    public TransactionScope? Transaction { get; set; }
+
+    /// <summary>True when the handler has asked an <see cref="Entity{TState}"/> outside of a transaction.</summary>
+    public bool HasAskedEntity => _tokens is not null && Transaction is null;
+
     /// <summary>True when the handler has asked an entity or written to a group, which may have changed by that.</summary>
     public bool HasAsked { get; private set; }
 
-    public bool HaveAsksSwapped => _tokens is { HaveSwapped: true };
+    public bool HaveAsksSwapped => _tokens is { HaveSwapped: true } && Transaction is null;
 
     /// <inheritdoc cref="AskTokens.Mismatch"/>
     public Exception? Mismatch => _tokens?.Mismatch;

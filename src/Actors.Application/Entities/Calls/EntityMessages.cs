@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Transactions;
 using Actors.Wire;
 using Akka.Event;
 
@@ -47,6 +48,7 @@ internal sealed record EntityRequest : EntityMessage
         First = 10,
         FormerType = 11,
         TokenKey = 12,
+        Transaction = 13,
     }
 
     public RequestId Id { get; set; }
@@ -82,6 +84,9 @@ internal sealed record EntityRequest : EntityMessage
     /// <summary>See <see cref="CallOrigin.CallersOf"/>.</summary>
     public List<string>? Callers { get; set; }
 
+    /// <summary>Null unless a transaction asks.</summary>
+    public TransactionAsk? Transaction { get; set; }
+
     /// <summary>For the text of a failure.</summary>
     public static string NameOf(object request) => request is EntityRequest ? "the request" : request.GetType().Name;
 
@@ -102,6 +107,7 @@ internal sealed record EntityRequest : EntityMessage
                 case Field.CanonicalFingerprint: request.CanonicalFingerprint = field.Int64(); break;
                 case Field.FormerType: (request.FormerTypes ??= []).Add(field.Int64()); break;
                 case Field.TokenKey: request.TokenKey = field.Bytes(); break;
+                case Field.Transaction: request.Transaction = TransactionAsk.Decode(field.Bytes()); break;
                 case Field.Context: request.Context = CallerContext.Parse(field.Text()); break;
                 case Field.Caller: (request.Callers ??= []).Add(field.Text()); break;
             }
@@ -131,6 +137,8 @@ internal sealed record EntityRequest : EntityMessage
             fields.Int64((int)Field.FormerType, former);
         if (!TokenKey.IsEmpty)
             fields.Bytes((int)Field.TokenKey, TokenKey.Span);
+        if (Transaction is not null)
+            fields.Bytes((int)Field.Transaction, Transaction.Encode().Span);
         if (Context.Json.Length > 0)
             fields.Text((int)Field.Context, Context.Json);
         foreach (var caller in CollectionsMarshal.AsSpan(Callers))
@@ -161,6 +169,9 @@ internal enum AnswerKind
 
     /// <summary>The ask of a handler has not run, because it may repeat one of several earlier asks. See <see cref="AskTokens"/>.</summary>
     Unmatched = 8,
+
+    /// <summary>The transaction of the ask must run again.</summary>
+    Conflict = 9,
 }
 
 /// <summary>The answer to an <see cref="EntityRequest"/>. A receipt has the same form.</summary>
@@ -187,6 +198,8 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
         WasAskedByEntity = Receipts.AskedByEntityField,
         Lineage = 15,
         TakenIndex = 20,
+        Part = 21,
+        EndsRun = 22,
     }
 
     public AnswerKind Kind { get; set; }
@@ -233,6 +246,12 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
     /// <inheritdoc cref="OperationFailedException.TakenIndex"/>
     public string? TakenIndex { get; set; }
 
+    /// <summary>In a transaction, the entities that the ask has reached. No receipt has them.</summary>
+    public List<TransactionPart>? Parts { get; set; }
+
+    /// <summary>True for a failure of a whole transaction, which no handler can catch.</summary>
+    public bool EndsRun { get; set; }
+
     public bool IsDecision => Kind is AnswerKind.Replied or AnswerKind.Refused or AnswerKind.Threw;
 
     public static EntityAnswer Of(AnswerKind kind, string reason = "") => new() { Kind = kind, Reason = reason };
@@ -261,6 +280,8 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
                 case Field.ContextFingerprint: answer.ContextFingerprint = field.Int64(); break;
                 case Field.TakenIndex: answer.TakenIndex = field.Text(); break;
                 case Field.Lineage: answer.Lineage = RequestLineage.Decode(field.Bytes()); break;
+                case Field.Part: (answer.Parts ??= []).Add(TransactionPart.Decode(field.Bytes())); break;
+                case Field.EndsRun: answer.EndsRun = field.Bool(); break;
                 case Field.HasAsked: answer.HasAsked = field.Bool(); break;
                 case Field.IsErased: answer.IsErased = field.Bool(); break;
                 case Field.Erasure: answer.Erasure = field.Int64(); break;
@@ -285,6 +306,10 @@ internal sealed record EntityAnswer : EntityMessage, IDeadLetterSuppression
             fields.Bytes((int)Field.StoredBy, storedBy.Encode());
         if (TakenIndex is not null)
             fields.Text((int)Field.TakenIndex, TakenIndex);
+        foreach (var part in CollectionsMarshal.AsSpan(Parts))
+            fields.Bytes((int)Field.Part, part.Encode().Span);
+        if (EndsRun)
+            fields.Bool((int)Field.EndsRun, EndsRun);
         if (HasAsked)
             fields.Bool((int)Field.HasAsked, HasAsked);
         if (WasAskedByEntity)

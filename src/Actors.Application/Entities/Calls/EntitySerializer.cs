@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using Actors.Transactions;
 using Actors.Wire;
 using Akka.Actor;
 using Akka.Hosting;
@@ -18,7 +19,9 @@ internal sealed class EntitySerializer(ExtendedActorSystem system) : SerializerW
 
     public static string ManifestOf(EntityMessage message) => message switch
     {
+        EntityRequest { Transaction: not null } => "t",      // an earlier release would store its changes at once
         EntityRequest => "r",
+        TransactionSignal => "s",
         EntityAnswer => "a",
         _ => "w",
     };
@@ -29,7 +32,8 @@ internal sealed class EntitySerializer(ExtendedActorSystem system) : SerializerW
         {
             return manifest switch
             {
-                "r" => EntityRequest.Decode(bytes),
+                "r" or "t" => EntityRequest.Decode(bytes),
+                "s" => TransactionSignal.Decode(bytes),
                 "a" => EntityAnswer.Decode(bytes),
                 "w" => WakeEntity.Instance,
                 _ => throw new MalformedException("its kind is unknown"),

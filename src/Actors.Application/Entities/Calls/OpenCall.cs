@@ -76,7 +76,7 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
     public Task<T> RunAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         _timeout = timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout;
-        _caused = CausedWrites.NoteCall();
+        _caused = NoteCall();
         var hasRoom = _table.Add(this);
         _cancellation = cancellation.UnsafeRegister(static (call, token) => ((OpenCall<T>)call!).Cancel(token), this);
         if (!hasRoom)
@@ -160,6 +160,9 @@ internal class OpenCall<T> : FutureActorRef<T>, IOpenCall
         else if (message is not null && !_reply.Task.IsCanceled)
             Provider.DeadLetters.Tell(message, this);
     }
+
+    /// <inheritdoc cref="CausedWrites.NoteCall"/>
+    protected virtual CausedWrites? NoteCall() => CausedWrites.NoteCall();
 
     /// <summary>True when the first attempt has taken another way than through the <see cref="Recipient"/>.</summary>
     protected virtual bool TrySendDirectly() => false;

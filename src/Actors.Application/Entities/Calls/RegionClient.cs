@@ -9,6 +9,7 @@ using Actors.Persistence.EntityStore;
 using Actors.Persistence.Projections;
 using Actors.ThinClients;
 using Actors.Timing;
+using Actors.Transactions;
 using Actors.Typed;
 using Akka.Actor;
 using Akka.Actor.Internal;
@@ -114,6 +115,10 @@ internal sealed class RegionClient(
                 timeout = Timeout.InfiniteTimeSpan;     // as with Akka's Ask
             if (timeout != Timeout.InfiniteTimeSpan)
                 ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
+
+            // A task that outlives its transaction must not store a part of it.
+            if (EntityTurn.OfThisFlow?.Origin is { Transaction: not null } origin)
+                return AskInTransactionAsync<TReply>(origin, id, request, mode, timeout, cancellation);
             var unrouted = direct is { Peers: not null } && !IsInEntity ? direct.Unrouted : null;
             if (unrouted is not null && (unrouted.IsFull() || !direct!.Admission.Admits(calls.Count, calls.Failed)))
                 return Task.FromException<TReply>(NotApplied(UnroutedCalls.WhyFull));
@@ -165,19 +170,19 @@ internal sealed class RegionClient(
         };
     }
 
-    private EntityCall<TReply> DurableCall<TReply>(string id, object request, AskMode mode)
+    private EntityRequest FirstAttempt(string id, object request, AskMode mode, CallOrigin? origin)
     {
-        request = UnionType.UnwrapRequired(request);
         _durable?.RequireHandlerFor(request, upgrades);
         var first = new EntityRequest { Id = RequestId.New(), Payload = codec.Write(request), Context = CallerContext.Current };
-        var origin = EntityTurn.Current?.Origin;
         if (origin is not null)
         {
             var target = EntityType.NameOf(_entity, id);
             first.Callers = origin.CallersOf(target);
             origin.RequireRunning(Region);
-            origin.NoteAsk();
-            origin.Tokens.Assign(first, target);
+            if (origin.Transaction is null)
+                origin.NoteAsk();
+            if (origin.Transaction is not { Run.MayHaveRun: false })
+                origin.Tokens.Assign(first, target);
         }
 
         if (!string.IsNullOrEmpty(mode.Token))
@@ -191,6 +196,43 @@ internal sealed class RegionClient(
             first.FormerTypes = RequestLineage.FormerTypesOf(request.GetType(), upgrades);
         }
 
+        return first;
+    }
+
+    private Task<TReply> AskInTransactionAsync<TReply>(
+        CallOrigin origin, string id, object request, AskMode mode, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var target = EntityType.NameOf(_entity, id);
+        if (IsOrdinary)
+            throw TransactionCall.NoEntity(target);
+        request = UnionType.UnwrapRequired(request);
+        var first = FirstAttempt(id, request, mode, origin);
+        return origin.Transaction!.AskAsync(Send, answer => TransactionCall.FailureOf(answer, origin, target, request), Read);
+
+        Task<EntityAnswer> Send(TransactionAsk ask)
+        {
+            var call = new TransactionCall(calls, origin, target, Shortcut)
+            {
+                Recipient = Region,
+                Request = new ShardingEnvelope(id, first),
+                Repeats = true,
+                IsNested = true,
+            };
+            first.Transaction = ask;
+            first.TraceParent = call.TraceParent;
+            return call.RunAsync(timeout, cancellation);
+        }
+
+        TReply Read(EntityAnswer answer) => answer.StoredBy is { } receipt && !origin.Tokens.TryUse(receipt, first, target)
+            ? throw origin.Tokens.NoteMismatch(target, request.GetType().Name)
+            : TransactionCall.ReplyIn<TReply>(codec.Read(answer.Payload), target);
+    }
+
+    private EntityCall<TReply> DurableCall<TReply>(string id, object request, AskMode mode)
+    {
+        request = UnionType.UnwrapRequired(request);
+        var origin = EntityTurn.Current?.Origin;
+        var first = FirstAttempt(id, request, mode, origin);
         var call = new EntityCall<TReply>(calls, check, _entity, request, codec)
         {
             Recipient = Region,

@@ -19,6 +19,9 @@ internal sealed record EntityDocument(string Type, string Id, string Persistence
     /// <summary>Why the entity cannot start on the node that answers; usually null.</summary>
     public string? Failure { get; init; }
 
+    /// <summary>The transaction for which all other requests wait; usually null.</summary>
+    public string? Holder { get; init; }
+
     /// <summary>The last ones, the oldest first.</summary>
     public IReadOnlyList<EntityEventEntry> Events { get; init; } = [];
 

@@ -4,9 +4,11 @@ using Actors.EntityRuntime;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Projections;
+using Actors.Persistence.TransactionStore;
 using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
+using Actors.Transactions;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
@@ -76,8 +78,9 @@ internal sealed class EntityView(
     public async Task<EntityDocument?> ShowAsync(string type, string id, CancellationToken cancellation)
     {
         var address = AddressOf(type, id);
-        var node = FindNodeAsync(address);
-        var start = await ReadStartAsync(address.PersistenceId).ConfigureAwait(false);
+        var shard = EntityIds.ShardOf(address.Id, declared.Shards[type]).ToString(CultureInfo.InvariantCulture);
+        var node = FindHomeAsync(type, shard);
+        var start = await ReadStartAsync(address.PersistenceId, new TermKey(type, shard)).ConfigureAwait(false);
         var (waiting, remark) = await ReadWaitingAsync(address).ConfigureAwait(false);
         if (start is { Head.Type: "", Highest: 0, OrdinarySnapshot: < 0 } && waiting.Count == 0)
             return null;
@@ -93,8 +96,10 @@ internal sealed class EntityView(
         }
 
         var (state, failure) = await ReplayAsync(address, start).WaitAsync(cancellation).ConfigureAwait(false);
-        return new EntityDocument(type, address.Id, address.PersistenceId, address.Group, await node.ConfigureAwait(false))
+        var home = await node.ConfigureAwait(false);
+        return new EntityDocument(type, address.Id, address.PersistenceId, address.Group, home is null ? null : host.NameOf(home))
         {
+            Holder = start.Leftovers is null ? null : await FindHolderAsync(address, shard, home, start.Leftovers).ConfigureAwait(false),
             State = EntityEntries.JsonOf(state),
             Failure = failure,
             Events = events,
@@ -126,10 +131,10 @@ internal sealed class EntityView(
     private EntityAddress AddressOf(string type, string id) =>
         declared.Durable[type].AddressOf(IdTypes.Normalize(type, declared.IdTypeByName[type], id), groups);
 
-    private async Task<EntityStart> ReadStartAsync(string persistenceId)
+    private async Task<EntityStart> ReadStartAsync(string persistenceId, TermKey? shard = null)
     {
         var journal = await groups.ReaderAsync(persistenceId).ConfigureAwait(false);
-        return await journal.Entities.ReadStartAsync(persistenceId).ConfigureAwait(false);
+        return await journal.Entities.ReadStartAsync(persistenceId, shard).ConfigureAwait(false);
     }
 
     private async Task<List<BacklogReviews>> ReviewsAsync(EntityAddress entity, BacklogList list)
@@ -170,17 +175,38 @@ internal sealed class EntityView(
         }
     }
 
-    // A message to the entity would start its shard.
-    private async Task<string?> FindNodeAsync(EntityAddress entity)
+    private Task<IActorRef> RegionAsync(string type) => ActorRegistry.For(host.System).GetAsync(declared.Durable[type].Class.Type);
+
+    private async Task<string?> FindHolderAsync(EntityAddress entity, string shard, Address? home, Leftovers leftovers)
     {
-        var shard = EntityIds.ShardOf(entity.Id, declared.Shards[entity.Type]).ToString(CultureInfo.InvariantCulture);
-        var region = await ActorRegistry.For(host.System).GetAsync(declared.Durable[entity.Type].Class.Type).ConfigureAwait(false);
+        if (leftovers.Intent is { } run)
+            return $"a transaction of '{run.PersistenceId}', which group {run.Group} decides";
+        if (home is null)
+            return null;
+        var sharding = (await RegionAsync(entity.Type).ConfigureAwait(false)).Path.Parent.Elements;
+        var name = Uri.EscapeDataString(entity.Id);
+        var selection = host.System.ActorSelection(new RootActorPath(home) / sharding / Uri.EscapeDataString(entity.Type) / shard / name);
+        try
+        {
+            var actor = await selection.ResolveOne(RegionTimeout).ConfigureAwait(false);
+            var question = new TransactionSignal(SignalKind.WhoHolds, Run: 0);
+            return (await actor.Ask<EntityAnswer>(question, RegionTimeout).ConfigureAwait(false)).Reason is [_, ..] holder ? holder : null;
+        }
+        catch (Exception e) when (e is ActorNotFoundException or AskTimeoutException)
+        {
+            return null;
+        }
+    }
+
+    // A message to the entity would start its shard.
+    private async Task<Address?> FindHomeAsync(string type, string shard)
+    {
+        var region = await RegionAsync(type).ConfigureAwait(false);
         try
         {
             var question = new GetClusterShardingStats(RegionTimeout);
             var stats = await region.Ask<ClusterShardingStats>(question, 2 * RegionTimeout).ConfigureAwait(false);
-            var home = stats.Regions.FirstOrDefault(each => each.Value.Stats.ContainsKey(shard) || each.Value.Failed.Contains(shard)).Key;
-            return home is null ? null : host.NameOf(home);
+            return stats.Regions.FirstOrDefault(each => each.Value.Stats.ContainsKey(shard) || each.Value.Failed.Contains(shard)).Key;
         }
         catch (AskTimeoutException)
         {

@@ -1,3 +1,4 @@
+using Actors.Transactions;
 using Akka.Actor;
 using Akka.Event;
 
@@ -10,31 +11,49 @@ internal sealed class InboxStep : INoSerializationVerificationNeeded, IDeadLette
 }
 
 /// <summary>The actor of an <see cref="Entity{TState}"/>. It runs one request or one step of the inbox at a time.</summary>
-internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : UntypedActor, IWithUnboundedStash
+internal sealed class EntityActor : UntypedActor, IWithUnboundedStash
 {
-    private readonly InboxRunner _inbox = new(entity, entity.Host.Inboxes, queue.Self);
+    private readonly StoredEntity _entity;
+    private readonly EntityQueue _queue;
+    private readonly InboxRunner _inbox;
+    private readonly RequestRunner _requests;
+    private EntityTransactions? _transactions;
     private IActorRef? _waker;
     private bool _isStepDue;
     private WaitingTells? _tells;
 
+    public EntityActor(StoredEntity entity, EntityQueue queue)
+    {
+        _entity = entity;
+        _queue = queue;
+        Admission = new EntityAdmission(entity.Name, entity.Host.System.Scheduler);
+        var transactions = () => Transactions;
+        _inbox = new InboxRunner(entity, entity.Host.Inboxes, transactions);
+        _requests = new RequestRunner(entity, _inbox, transactions);
+    }
+
     public IStash Stash { get; set; } = null!;
 
-    public EntityAdmission Admission { get; } = new(entity.Name, entity.Host.System.Scheduler);
+    public EntityAdmission Admission { get; }
 
     /// <summary>True while a task uses the entity.</summary>
     public bool IsBusy { get; private set; }
 
-    private RequestRunner Requests => field ??= new RequestRunner(entity, _inbox);
+    /// <summary>True while a task or a transaction uses the entity.</summary>
+    public bool IsInUse => IsBusy || _transactions is { IsHeld: true };
 
-    private WaitingTells Tells => _tells ??= new WaitingTells(entity);
+    private EntityTransactions Transactions =>
+        _transactions ?? LazyInitializer.EnsureInitialized(ref _transactions, () => new EntityTransactions(_entity, Admission));
 
-    private bool IsCutOffTell => Sender is not AskSender && Requests.Origin is { WasCutOff: true } && queue.IsShuttingDown;
+    private WaitingTells Tells => _tells ??= new WaitingTells(_entity);
+
+    private bool IsCutOffTell => Sender is not AskSender && _requests.Origin is { WasCutOff: true } && _queue.IsShuttingDown;
 
     /// <summary>True while a request would pass <c>Tell</c>s in the inbox.</summary>
     private bool HoldsRequests => _tells is { HaveMoved: true } || _inbox.HoldsRequests;
 
     /// <summary>Ends the wait for the running handler, so that its <c>Tell</c> and the later ones can move in time.</summary>
-    public void Interrupt() => entity.Origin?.Interrupt();
+    public void Interrupt() => _entity.Origin?.Interrupt();
 
     protected override void OnReceive(object message)
     {
@@ -49,9 +68,21 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
                 IsBusy = false;
                 Finish(finished.Message, finished.Answer);
                 break;
-            case not null when IsBusy:
-                if (message is EntityRequest { Callers: { } waiters })
-                    entity.Origin?.AddWaiters(waiters);
+            case TermCheck check:
+                Transactions.Drafts.Pass(check);
+                break;
+            case TransactionSignal or HoldTick or EntityRequest { Transaction: not null }:
+                OnTransactionMessage(message);
+                break;
+            case DueAsk { Request: var ask } when Admission.TryStart(ask, Sender):
+                Follow(ask, _requests.RunAsync(ask, Sender));
+                break;
+            case DueAsk:
+                Continue();
+                break;
+            case not null when IsInUse:
+                if (message is EntityRequest { Callers: { } waiters } && _entity.Origin is { Transaction: null } origin)
+                    origin.AddWaiters(waiters);
                 Stash.Stash();
                 break;
             case InboxStep:
@@ -65,10 +96,12 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
                 Continue();
                 break;
             case not null:
-                Follow(message, Requests.RunAsync(message, Sender));
+                Follow(message, _requests.RunAsync(message, Sender));
                 break;
         }
     }
+
+    protected override void PostStop() => _transactions?.OnStop(IsBusy);
 
     private static async Task ReportAsync(ValueTask<EntityAnswer?> work, object message, IActorRef self, IActorRef sender) =>
         self.Tell(new Finished(message, await work.ConfigureAwait(false)), sender);
@@ -77,6 +110,18 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
     {
         await work.ConfigureAwait(false);
         return null;
+    }
+
+    private void OnTransactionMessage(object message)
+    {
+        if (message is TransactionSignal signal)
+            Transactions.OnSignal(signal, Sender);
+        else if (message is EntityRequest ask)
+            Transactions.Add(ask, Sender, IsBusy);
+        else
+            Transactions.OnTick(IsBusy, _queue.IsStopping);
+        if (!IsBusy)
+            Continue();
     }
 
     private void Follow(object message, ValueTask<EntityAnswer?> work)
@@ -92,6 +137,8 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
     {
         if (message is InboxStep or WaitingTells)
             _isStepDue = false;
+        else if (answer is null && message is EntityRequest { Transaction: not null } ask)
+            Transactions.Add(ask, Sender, isBusy: false);
         else if (answer is null)
             RunAgainLater(message);
         else if (message is EntityRequest)
@@ -105,7 +152,7 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
 
     private void MoveLater(object tell)
     {
-        Tells.NoteCutOff(Requests.Origin!.Request);
+        Tells.NoteCutOff(_requests.Origin!.Request);
         RunAgainLater(tell);
     }
 
@@ -118,7 +165,9 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
 
     private void Continue()
     {
-        var mustMove = queue.StopDuration > WaitingTells.Grace || _tells is { WasCutOff: true };
+        var mustMove = _queue.StopDuration > WaitingTells.Grace || _tells is { WasCutOff: true };
+        if (_transactions is not null && IsTakenBy(_transactions, mustMove))
+            return;
         if (mustMove && Tells.TryTake(Stash, HoldsRequests))
         {
             Follow(Tells, WithoutAnswerAsync(Tells.StoreAsync()));
@@ -130,20 +179,32 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
         PlanStep();
     }
 
+    // An ask that has waited passes the mailbox again, as a stashed request does.
+    private bool IsTakenBy(EntityTransactions transactions, bool mustMove)
+    {
+        if (mustMove)
+            transactions.RefuseAll();
+        if (transactions.Continue(mayRun: !HoldsRequests, doOthersWait: Stash.NonEmpty) is not { } ask)
+            return transactions.IsHeld;
+        Stash.Prepend([new Envelope(new DueAsk((EntityRequest)ask.Message), ask.Sender)]);
+        Stash.Unstash();
+        return true;
+    }
+
     private void AnswerPlainly(object request, EntityAnswer answer)
     {
         var hasReply = Sender is AskSender || (!answer.Payload.IsEmpty && !Sender.Equals(Context.System.DeadLetters));
         if (answer.Kind is not AnswerKind.Replied)
-            Fail(answer.FailureOf(entity.Name, request));
+            Fail(answer.FailureOf(_entity.Name, request));
         else if (hasReply)
-            Sender.Tell(entity.Host.Messages.Read(answer.Payload));
+            Sender.Tell(_entity.Host.Messages.Read(answer.Payload));
 
         void Fail(Exception failure)
         {
             if (Sender is AskSender)
                 Sender.Tell(new Status.Failure(failure));
             else
-                entity.Host.Log.Warning("a Tell of {0} to {1} has failed: {2}", request.GetType().Name, entity.Name, answer.Reason);
+                _entity.Host.Log.Warning("a Tell of {0} to {1} has failed: {2}", request.GetType().Name, _entity.Name, answer.Reason);
         }
     }
 
@@ -152,8 +213,8 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
     {
         if (IsBusy || _isStepDue)
             return;
-        var isAwaited = _inbox.HoldsRequests && Stash.NonEmpty;
-        _isStepDue = _inbox.HasWork && (isAwaited || !queue.IsStopping);
+        var isAwaited = _inbox.HoldsRequests && (Stash.NonEmpty || _transactions is { HasWaitingAsks: true });
+        _isStepDue = _inbox.HasWork && (isAwaited || !_queue.IsStopping);
         if (_isStepDue)
             Self.Tell(InboxStep.Instance, ActorRefs.NoSender);
         else
@@ -165,6 +226,8 @@ internal sealed class EntityActor(StoredEntity entity, EntityQueue queue) : Unty
         _waker?.Tell(EntityAnswer.Of(AnswerKind.Replied), ActorRefs.NoSender);
         _waker = next;
     }
+
+    private sealed record DueAsk(EntityRequest Request) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record Finished(object Message, EntityAnswer? Answer) : INoSerializationVerificationNeeded;
 }

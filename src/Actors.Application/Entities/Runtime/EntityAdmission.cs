@@ -27,6 +27,15 @@ internal sealed class EntityAdmission(string entity, IScheduler scheduler)
         return false;
     }
 
+    /// <summary>The ask gets its answer without a start.</summary>
+    public void Leave(EntityRequest request, IActorRef sender)
+    {
+        if (sender is not AskSender { Caller: not null })
+            return;
+        lock (_waiting)
+            _waiting.Remove(request.Payload.Length);
+    }
+
     /// <summary>False when the ask has got a refusal, because its caller has gone or it has waited in an overload.</summary>
     public bool TryStart(EntityRequest request, IActorRef sender)
     {

@@ -26,6 +26,7 @@ internal sealed class EntityClass
 
     private readonly Type[] _contracts;
     private readonly ConcurrentDictionary<Type, EntityHandler?> _handlers = new() { [typeof(ReturnedMessage)] = ReturnAsync };
+    private readonly ConcurrentDictionary<Type, bool> _transactional = [];
 
     private EntityClass(Type type)
     {
@@ -34,6 +35,7 @@ internal sealed class EntityClass
         State = new StateType(ArgumentsOf(typeof(Entity<>))![0]);
         _contracts = Array.FindAll(type.GetInterfaces(), contract => Callers.ContainsKey(DefinitionOf(contract)));
         Messages = [.. _contracts.Select(MessageOf).SelectMany(UnionType.CasesOf)];
+        HasTransactions = Array.Exists(_contracts, IsMarked);
     }
 
     public Type Type { get; }
@@ -55,6 +57,8 @@ internal sealed class EntityClass
     /// <summary>The types that its handlers take, with the cases in place of each union.</summary>
     public Type[] Messages { get; }
 
+    public bool HasTransactions { get; }
+
     public DeclaredIndex[] Indexes => field ??= DeclaredIndex.Of(Type);
 
     private string[] KnownFlaws => field ??= [.. Flaws()];
@@ -72,6 +76,10 @@ internal sealed class EntityClass
             ?? throw new InvalidOperationException(
                 $"{Type.Name} has no handler for {message.GetType().Name}: implement IHandles for it, or add an Upgrade");
     }
+
+    /// <summary>True when its handler has a <see cref="TransactionalAttribute"/>.</summary>
+    public bool IsTransactional(object message) => HasTransactions
+        && _transactional.GetOrAdd(message.GetType(), static (type, self) => self.FindContract(type) is { } its && self.IsMarked(its), this);
 
     /// <summary>The message as its handler gets it. The handler of an old type itself wins over the upgrade.</summary>
     /// <exception cref="InvalidOperationException">The class has no such handler, or an upgrade has failed.</exception>
@@ -139,11 +147,17 @@ internal sealed class EntityClass
     private Type[]? ArgumentsOf(Type baseClass) =>
         StateFields.WithBases(Type).FirstOrDefault(each => DefinitionOf(each) == baseClass)?.GenericTypeArguments;
 
+    private MethodInfo MethodOf(Type contract) => Type.GetInterfaceMap(contract).TargetMethods[0];
+
+    private bool IsMarked(Type contract) => Attribute.IsDefined(MethodOf(contract), typeof(TransactionalAttribute), inherit: true);
+
     // The handler of the nearest base type wins.
+    private Type? FindContract(Type message) => StateFields.WithBases(message).Concat(message.GetInterfaces())
+        .SelectMany(type => _contracts.Where(each => Takes(each, type))).FirstOrDefault();
+
     private EntityHandler? FindHandler(Type message)
     {
-        var candidates = StateFields.WithBases(message).Concat(message.GetInterfaces());
-        if (candidates.SelectMany(type => _contracts.Where(each => Takes(each, type))).FirstOrDefault() is not { } contract)
+        if (FindContract(message) is not { } contract)
             return null;
         var caller = typeof(EntityClass).GetMethod(Callers[DefinitionOf(contract)], BindingFlags.Static | BindingFlags.NonPublic)!;
         return caller.MakeGenericMethod(contract.GenericTypeArguments).CreateDelegate<EntityHandler>();
@@ -188,6 +202,11 @@ internal sealed class EntityClass
             var looksLikeHandler = method is { Name: "Handle" or "HandleAsync", IsPublic: true };
             if (looksLikeHandler && method.GetParameters() is [{ ParameterType: var message }] && FindHandler(message) is null)
                 yield return $"{method.Name}({message.Name}) is never called: implement IHandles for it";
+            if (method.IsDefined(typeof(TransactionalAttribute), inherit: false) && !Array.Exists(_contracts, each => IsHandler(each, method)))
+                yield return $"{method.Name} is no handler, so its [Transactional] does nothing: mark the HandleAsync that calls it";
         }
+
+        bool IsHandler(Type contract, MethodInfo method) =>
+            MethodOf(contract).GetBaseDefinition().HasSameMetadataDefinitionAs(method.GetBaseDefinition());
     }
 }

@@ -9,6 +9,7 @@ using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Members;
 using Actors.Replication.Operations;
+using Actors.Transactions;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -108,6 +109,8 @@ internal sealed class EntityHost
     public required InboxGuard Inboxes { get; init; }
 
     public required ErasureRoles Erasures { get; init; }
+
+    public required TransactionHost Transactions { get; init; }
 
     /// <summary>Called after the commit of an erasure.</summary>
     public required Action OnErased { get; init; }

@@ -63,9 +63,10 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
     /// <param name="lastEvent">The number of the event before them.</param>
     public Exception? CheckReplay(PendingCommit changes, string persistenceId, long lastEvent)
     {
-        if (_replays is null || changes.Events.Count == 0 || changes.Erases)
+        if (_replays is null || changes.Events.Count == changes.EarlierEvents || changes.Erases)
             return null;
-        foreach (var (content, tags) in changes.Events)
+        lastEvent += changes.EarlierEvents;
+        foreach (var (content, tags) in changes.Events.Skip(changes.EarlierEvents))
         {
             var stored = AsStored(persistenceId, ++lastEvent, tags);
             _replays.Add(() => host.DecodeEvent(stored, content), content.Length);
@@ -137,6 +138,36 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
         // The handler may have tried its change on the state itself.
         _state.Comparisons.HasRefused = true;
         return _mutations.IsUnchanged(_committedState);
+    }
+
+    /// <summary>Goes back to an earlier state of this entity. False when only a recovery can do that.</summary>
+    public bool TryReturnTo(object state)
+    {
+        if (_replays is not null || Entity.FieldChangedByApply is not null || !hosted.Class.State.IsImmutable(state))
+            return false;
+        Entity.Value = state;
+        OnCommitted();
+        _mutations.Forget();
+        return true;
+    }
+
+    /// <summary>Applies the events of a draft to the recovered state.</summary>
+    public void Replay(PendingCommit draft, string persistenceId)
+    {
+        if (draft.Erases)
+            Entity.Reset();
+        foreach (var (place, (content, tags)) in draft.Events.Index())
+        {
+            var stored = AsStored(persistenceId, draft.LastEvent + place + 1, tags);
+            if (stored.Number <= draft.Commit.Erasure)
+                continue;
+            foreach (var change in host.DecodeEvent(stored, content))
+                Entity.Replay(change);
+            _replays?.Add(() => host.DecodeEvent(stored, content), content.Length);
+        }
+
+        OnCommitted();
+        _mutations.Forget();
     }
 
     private static StoredEvent AsStored(string persistenceId, long number, IReadOnlyList<string> tags) =>

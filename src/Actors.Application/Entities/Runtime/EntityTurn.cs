@@ -216,6 +216,12 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
         output.Emit(effect, key);
     }
 
+    protected override void RequireMayWrite()
+    {
+        if (Origin?.Transaction is not null && !_hasEnded)
+            throw new InvalidOperationException("a transaction cannot take a command or a published message back: emit an effect for it");
+    }
+
     private static void RequireName(string? text, string what)
     {
         if (text is null || Encoding.UTF8.GetByteCount(text) > KeyValueLimits.MaxKeyBytes)
@@ -230,6 +236,8 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
         SynchronizationContext.SetSynchronizationContext(context);
         var reply = await handler(_entity, message).ConfigureAwait(false);
         await context.WaitForLambdasAsync();
+        if (Origin?.Transaction is { } transaction)
+            await transaction.WaitForAsksAsync().ConfigureAwait(false);
         return UnionType.Unwrap(reply);
     }
 

@@ -1,6 +1,7 @@
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
+using Actors.Transactions;
 using Actors.Typed;
 
 namespace Actors.EntityRuntime;
@@ -29,12 +30,35 @@ internal sealed class PendingCommit(EntityHost host, JournalGroups groups, Entit
 
     public List<(ReadOnlyMemory<byte> Content, IReadOnlyList<string> Tags)> Events { get; } = [];
 
-    public bool HasChanges => Events.Count > 0 || _commit?.BacklogItems > 0;
+    /// <summary>The number of the events that earlier turns of the same transaction have recorded; usually 0.</summary>
+    public int EarlierEvents { get; private set; }
+
+    /// <summary>Set when the commit is only one part of a transaction of this entity.</summary>
+    public TransactionRoot? Transaction { get; set; }
+
+    public bool HasChanges => Events.Count > 0 || _commit?.BacklogItems > 0 || Transaction is not null;
+
+    /// <summary>Begins with the changes of an earlier turn, which stay as they are.</summary>
+    public void Continue(PendingCommit earlier)
+    {
+        Events.AddRange(earlier.Events);
+        EarlierEvents = Events.Count;
+        Commit.Messages.AddRange(earlier.Commit.Messages);
+        Commit.Timers.AddRange(earlier.Commit.Timers);
+        Commit.Effects.AddRange(earlier.Commit.Effects);
+        Commit.TokenReceipts.AddRange(earlier.Commit.TokenReceipts);
+        Commit.Indexes = earlier.Commit.Indexes;
+        Commit.Erasure = earlier.Commit.Erasure;
+    }
+
+    /// <summary>True when it has more than the turn that it continues.</summary>
+    public bool Exceeds(PendingCommit? earlier) => Events.Count > EarlierEvents || ItemsOf(_commit) != ItemsOf(earlier?._commit);
 
     public void Clear()
     {
         Events.Clear();
         _commit = null;
+        Transaction = null;
     }
 
     public void Record(object change) => Events.Add(host.EncodeEvent(change, writer));
@@ -61,6 +85,8 @@ internal sealed class PendingCommit(EntityHost host, JournalGroups groups, Entit
 
     public void Emit(object effect, string? key) =>
         Commit.Effects.Add(new NewEffect(EncodeItem(effect, EarlierErasure, EffectOutbox.MaxEffectBytes), key));
+
+    private static int ItemsOf(EntityCommit? commit) => commit is null ? 0 : commit.BacklogItems + commit.TokenReceipts.Count;
 
     /// <param name="erasure">Each later erasure ends the timer, or drops the return or the result.</param>
     private ReadOnlyMemory<byte> EncodeItem(object? item, long erasure, int maxBytes = Parcel.MaxPayloadBytes)

@@ -4,13 +4,15 @@ using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Transactions;
 using Akka.Actor;
 using Akka.Event;
 
 namespace Actors.EntityRuntime;
 
 /// <summary>Answers the requests of one entity, so that each counts once. The README has the rules.</summary>
-internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
+/// <param name="transactions">Called only for a transaction.</param>
+internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox, Func<EntityTransactions> transactions)
 {
     private const string TooManyRecoveries = "too many entities of its node wait for their recovery: call fewer new ones at a time";
 
@@ -143,6 +145,9 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
     /// <param name="request">What the upgrades have made of <paramref name="sent"/>; usually the same object.</param>
     private async ValueTask<EntityAnswer?> AnswerAsync(object sent, object request, EntityRequest? call, TurnMeter meter)
     {
+        var hold = call?.Transaction is null ? null : transactions().Hold;
+        if (hold is not null && await hold.PrepareAsync(call!.Transaction!).ConfigureAwait(false) is { } known)
+            return known;
         var canonicalAsSent = CanonicalFingerprintOf(sent, call);
         var isUpgraded = canonicalAsSent is not null && !ReferenceEquals(sent, request);
         var canonical = isUpgraded ? entity.Host.Messages.CanonicalFingerprintOf(request) : canonicalAsSent;
@@ -152,6 +157,8 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
             var lookup = await entity.Journal.FindReceiptAsync(entity.Address.PersistenceId, call.Id).ConfigureAwait(false);
             if (!entity.Confirm(lookup.Version))
                 return null;
+            if (lookup.Answer.IsEmpty && hold is not null)
+                lookup = lookup with { Answer = hold.ReceiptOf(call.Id) };
             if (FirstAnswer(call, request, canonical, canonicalAsSent, lineage, lookup) is { } first)
                 return first;
         }
@@ -174,10 +181,13 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
             Context = call?.Context ?? CallerContext.Empty,
         };
         Origin = origin;
-        var decision = await entity.DecideAsync(request, origin, DateTimeOffset.UtcNow, meter.Span, hasCaller: true).ConfigureAwait(false);
+        var identity = new RequestIdentity(canonical, lineage);
+        if (hold is not null)
+            return await DraftAsync(hold, request, call!, identity, meter).ConfigureAwait(false);
+        if (await DecideAsync(request, call, meter).ConfigureAwait(false) is not { } decision)
+            return null;
         var isSlow = Stopwatch.GetElapsedTime(start) > SlowHandler;
         var needsReceipt = call is not null && (call.NeedsReceipt || origin.HasAsked || isSlow);
-        var identity = new RequestIdentity(canonical, lineage);
         try
         {
             return await FinishAsync(decision, call, needsReceipt, identity, meter).ConfigureAwait(false);
@@ -188,6 +198,47 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
         }
     }
 
+    /// <summary>Null when a transaction must run again.</summary>
+    private async ValueTask<Decision?> DecideAsync(object request, EntityRequest? call, TurnMeter meter)
+    {
+        var now = DateTimeOffset.UtcNow;
+        if (!entity.Hosted.Class.IsTransactional(request))
+            return await entity.DecideAsync(request, Origin!, now, meter.Span, hasCaller: true).ConfigureAwait(false);
+        var mayHaveRun = call is not null && MayHaveReceipt(call);
+        return await transactions().Root.DecideAsync(request, Origin!, now, meter.Span, hasCaller: true, mayHaveRun).ConfigureAwait(false);
+    }
+
+    // Only the root stores a receipt, unless the ask has a token.
+    private async ValueTask<EntityAnswer?> DraftAsync(
+        EntityHold hold, object request, EntityRequest call, RequestIdentity identity, TurnMeter meter)
+    {
+        if (hold.Run is null && !await entity.PrepareForDraftsAsync().ConfigureAwait(false))
+            return null;
+        var scope = Origin!.Transaction = transactions().BeginTurn(call.Transaction!);
+        var decision = await hold.DecideAsync(request, Origin, meter.Span).ConfigureAwait(false);
+        if (call.NeedsReceipt && decision.Failure is null)
+            decision.Changes.Commit.TokenReceipts.Add((call.Id, ReceiptOf(decision, call, identity)));
+        if (decision.Changes.HasChanges)
+            decision.Changes.Commit.Trace = meter.Next;
+        return await hold.AnswerAsync(call.Transaction!, scope, request, decision).ConfigureAwait(false);
+    }
+
+    private static ReadOnlyMemory<byte> ReceiptOf(Decision decision, EntityRequest call, RequestIdentity identity)
+    {
+        var answer = decision.Answer;
+        answer.HasReceipt = true;
+        answer.Erasure = decision.Changes.LastErasure;
+        answer.Fingerprint = RequestFingerprint.OfPayload(call);
+        answer.CanonicalFingerprint = identity.Canonical;
+        if (call is { Id.IsToken: true, Alias: null })
+            answer.ContextFingerprint = RequestFingerprint.OfContext(call.Context);
+        answer.WasAskedByEntity = call is { Id.IsToken: true, Alias: null, Callers: not null };
+        answer.Lineage = identity.Lineage is null ? null : identity.Lineage with { Sealed = SealedRequest.Of(call) };
+        var receipt = answer.Encode();
+        answer.Lineage = null;
+        return receipt;
+    }
+
     private ValueTask<EntityAnswer?> FinishAsync(
         Decision decision, EntityRequest? call, bool needsReceipt, RequestIdentity identity, TurnMeter meter)
     {
@@ -195,12 +246,16 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
         if (!decision.Answer.IsDecision || (!decision.Changes.HasChanges && !needsReceipt))
             return new(decision.Answer);
         decision.Changes.Commit.Trace = meter.Next;
-        decision.Answer.CanonicalFingerprint = identity.Canonical;
-        decision.Answer.Lineage = identity.Lineage is null ? null : identity.Lineage with { Sealed = SealedRequest.Of(call!) };
         if (call?.Alias is not null)
         {
             decision.Changes.Commit.Alias = call.Alias;
             decision.Answer.StoredBy = call.Id;
+        }
+
+        if (call is not null)
+        {
+            decision.Changes.Commit.Request = call.Id;
+            decision.Changes.Commit.Answer = ReceiptOf(decision, call, identity);
         }
 
         return new(CommitAsync(decision.Changes, decision.Answer, call));
@@ -208,19 +263,6 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox)
 
     private async Task<EntityAnswer?> CommitAsync(PendingCommit changes, EntityAnswer answer, EntityRequest? call)
     {
-        if (call is not null)
-        {
-            answer.HasReceipt = true;
-            answer.Erasure = changes.LastErasure;
-            answer.Fingerprint = RequestFingerprint.OfPayload(call);
-            if (call is { Id.IsToken: true, Alias: null })
-                answer.ContextFingerprint = RequestFingerprint.OfContext(call.Context);
-            answer.WasAskedByEntity = call is { Id.IsToken: true, Alias: null, Callers: not null };
-            changes.Commit.Request = call.Id;
-            changes.Commit.Answer = answer.Encode();
-            answer.Lineage = null;
-        }
-
         try
         {
             var repeatedAt = call is { NeedsReceipt: true } ? call.Id.Time : 0;

@@ -25,6 +25,9 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
 
     public bool IsOverdue { get; set; }
 
+    /// <summary>True when no further event may be stored without a snapshot.</summary>
+    public bool IsNeeded => _needsSnapshot;
+
     public void OnRecovered(EntityRecovery recovery, EntityStart start)
     {
         var content = start.Snapshot?.Content ?? default;
@@ -63,6 +66,13 @@ internal sealed class SnapshotPolicy(EntityHost host, HostedState state, ReplayC
         InvariantViolation.Require(!bytes.IsEmpty, $"the snapshot after event {last} has no bytes");
         var content = await journal.Events.StoreAsync(bytes).ConfigureAwait(false);
         return new EntitySnapshot(last, entity.StateVersion, _shape, content);
+    }
+
+    /// <summary>A draft has no snapshot, so a commit of its own follows.</summary>
+    public void OnDraftStored(int events)
+    {
+        _events += events;
+        IsOverdue |= _events >= _interval;
     }
 
     private static long IntervalFor(long bytes) => Math.Max(LeastEvents, bytes / BytesPerEvent);

@@ -2,10 +2,14 @@ using System.Diagnostics;
 using Actors.Indexes;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
+using Actors.Persistence.IndexStore;
 using Actors.Persistence.Projections;
+using Actors.Persistence.TransactionStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Transactions;
 using Actors.Wire;
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 
@@ -16,13 +20,15 @@ namespace Actors.EntityRuntime;
 internal readonly record struct Decision(EntityAnswer Answer, PendingCommit Changes, Exception? Failure);
 
 /// <summary>Keeps the object of one entity in step with the journal. One task uses it at a time.</summary>
-internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityObject entity, string id)
+/// <param name="self">The entity's actor.</param>
+internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityObject entity, string id, IActorRef self)
 {
     private JournalGroups _groups = null!;
     private EntityIndexer? _indexer;
     private string? _writer;
     private long _highest;
     private long _lastEvent;
+    private long? _unsettledVersion;
 
     /// <summary>The argument is true when the inbox has parcels.</summary>
     public event Action<bool>? Loaded;
@@ -35,6 +41,20 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
 
     /// <summary>Such as <c>Cart 'ann'</c>.</summary>
     public string Name { get; } = EntityType.NameOf(hosted.Class.Type.Name, id);
+
+    public IActorRef Self => self;
+
+    public JournalGroups Groups => _groups;
+
+    /// <summary>Null for a class without indexes.</summary>
+    public EntityIndexer? Indexer => _indexer;
+
+    public object State => entity.Entity.Value;
+
+    public ShardTerms Terms => field ??= host.Transactions.TermsOf(Shard, ShardKey);
+
+    /// <summary>True while a draft that the entity has given up may still be stored.</summary>
+    public bool IsUnsettled => _unsettledVersion is not null;
 
     public SnapshotPolicy Snapshots => entity.Snapshots;
 
@@ -52,6 +72,10 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
 
     /// <inheritdoc cref="EntityStart.Erasure"/>
     public long Erasure { get; private set; }
+
+    private IActorRef Shard => ((IInternalActorRef)self).Parent;
+
+    private TermKey ShardKey => new(hosted.Name, Shard.Path.Name);
 
     /// <exception cref="OperationFailedException">The journal does not answer. Any other exception is of the data or the class.</exception>
     public Task LoadAsync() => TryLoadAsync(caller: null);
@@ -82,15 +106,19 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
     /// <summary>Runs a handler. A decision with changes must be committed next.</summary>
     /// <param name="span">The span of the handler; usually null.</param>
     /// <param name="hasCaller">False drops the reply, so that it cannot fail a message.</param>
+    /// <param name="earlier">The changes that a transaction has made so far; usually null.</param>
     /// <exception cref="OperationFailedException">The handler must run again later.</exception>
     /// <exception cref="ConfigurationException">No state of the class can be trusted.</exception>
-    public async ValueTask<Decision> DecideAsync(object message, CallOrigin origin, DateTimeOffset time, Activity? span, bool hasCaller)
+    public async ValueTask<Decision> DecideAsync(
+        object message, CallOrigin origin, DateTimeOffset time, Activity? span, bool hasCaller, PendingCommit? earlier = null)
     {
         InvariantViolation.Require(IsLoaded, $"{Name} runs a handler, although its state is not loaded");
         Origin = origin;
         while (true)
         {
             var changes = NewCommit(span, origin.Context);
+            if (earlier is not null)
+                changes.Continue(earlier);
             var turn = entity.NewTurn(changes, origin, time);
             if (_indexer is not null)
                 turn.Index = IndexInto(changes);
@@ -107,6 +135,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
                 failure = e;
             }
 
+            origin.Transaction?.Close();
             if (turn.MayCount)
                 origin.NoteAsk();
             entity.RequireSharedUnchanged();
@@ -118,10 +147,13 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
                 continue;
             }
 
-            failure = origin.Mismatch ?? failure;
+            var ofWholeRun = origin.Transaction?.Failure;
+            failure = ofWholeRun ?? origin.Mismatch ?? failure;
             if (failure is not null)
             {
-                IsLoaded = entity.TryUndo(turn, IsRefusal(failure));
+                IsLoaded = entity.TryUndo(turn, IsRefusal(failure) || ofWholeRun is not null);
+                if (turn.MayCount && origin.HasAskedEntity)
+                    host.Transactions.AdviseMark(hosted.Name, message.GetType());
                 return Failed(message, changes, failure, hasCaller);
             }
 
@@ -152,18 +184,12 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
     public async Task<bool> TryCommitAsync(PendingCommit changes, long repeatedAt = 0)
     {
         InvariantViolation.Require(IsLoaded || changes.Events.Count == 0, $"{Name} commits events, although its state is not loaded");
+        if (changes.Transaction is { } transaction)
+            return await transaction.TryCommitAsync(changes, repeatedAt).ConfigureAwait(false);
         var hasState = IsLoaded && !changes.Erases;     // the fields of the object may have erased data, so it is renewed
         IsLoaded = false;
-        await host.Journal.WriterAsync(Address.PersistenceId).ConfigureAwait(false);
-        await Journal.RequireLevelAsync().ConfigureAwait(false);
-
-        var commit = changes.Commit;
+        var commit = await CompleteAsync(changes, repeatedAt).ConfigureAwait(false);
         var last = _lastEvent + changes.Events.Count;
-        commit.PersistenceId = Address.Key;
-        commit.Head = new EntityHead(Head.Version, Math.Max(Head.RepeatedUpTo, repeatedAt), hosted.Name, id);
-        commit.Highest = _highest;
-        commit.FirstEvent = _lastEvent + 1;
-        commit.Events = await EncodeEventsAsync(changes).ConfigureAwait(false);
         if (hasState)
             commit.Snapshot = await Snapshots.OnCommitAsync(entity.Entity, Journal, changes.Events.Count, last).ConfigureAwait(false);
         var hasSnapshot = commit.Snapshot is not null;
@@ -177,21 +203,71 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
             ?? Journal.CommitAsync(Address.PersistenceId, commit);
         var (result, version) = await storing.ConfigureAwait(false);
         if (result is CommitResult.OutboxFull)
-            throw new OperationFailedException(Outcome.Overloaded, $"{EntityOutbox.Limit} of its messages wait for one entity: try later");
+            throw OutboxIsFull();
         if (result is not CommitResult.Stored)
             return false;
 
-        InvariantViolation.Require(version > Head.Version, $"the commit of {Name} has the version {version} after {Head.Version}");
-        Head = commit.Head with { Version = version };
-        _highest = changes.Events.Count > 0 ? last : _highest;
-        _lastEvent = last;
-        entity.OnCommitted();
-        _indexer?.OnCommitted(rows, changes.Events.Count > 0);
-        IsLoaded = hasState;
-        Committed?.Invoke(commit);
-        if (changes.Erases)
-            host.OnErased();
+        OnStored(changes, rows, version, hasState);
         return true;
+    }
+
+    public static OperationFailedException OutboxIsFull() =>
+        new(Outcome.Overloaded, $"{EntityOutbox.Limit} of its messages wait for one entity: try later");
+
+    /// <summary>Call it before the first turn of a transaction. False when that must begin again.</summary>
+    public async ValueTask<bool> PrepareForDraftsAsync() =>
+        !Snapshots.IsNeeded || await TryCommitAsync(NewCommit(span: null, CallerContext.Empty)).ConfigureAwait(false);
+
+    /// <summary>The commit of a transaction's changes, without a snapshot.</summary>
+    /// <inheritdoc cref="TryCommitAsync" path="/exception"/>
+    public async ValueTask<EntityCommit> DraftAsync(PendingCommit changes, long run, long repeatedAt)
+    {
+        var commit = await CompleteAsync(changes, repeatedAt).ConfigureAwait(false);
+        if (_indexer is null)
+            return commit;
+        if (changes.Events.Count == 0)
+            commit.Indexes = _indexer.RowsOfUnchanged(State);
+        await _indexer.PrepareDraftAsync(Journal.Events, commit, run).ConfigureAwait(false);
+        return commit;
+    }
+
+    public void OnDraftStored(PendingCommit changes, long version)
+    {
+        Snapshots.OnDraftStored(changes.Events.Count);
+        OnStored(changes, changes.Commit.Indexes, version, hasState: !changes.Erases);
+    }
+
+    /// <summary>A failed turn now goes back to the present state, which this returns.</summary>
+    public object KeepState()
+    {
+        entity.OnCommitted();
+        return State;
+    }
+
+    /// <param name="state">From <see cref="KeepState"/>, or from before a draft. A mutable one needs a load instead.</param>
+    public void ReturnTo(object state) => IsLoaded = IsLoaded && entity.TryReturnTo(state);
+
+    /// <inheritdoc cref="EntityObject.Replay"/>
+    public void Replay(PendingCommit draft)
+    {
+        IsLoaded = false;
+        entity.Replay(draft, Address.PersistenceId);
+        IsLoaded = true;
+    }
+
+    public void Unload() => IsLoaded = false;
+
+    /// <summary>Its draft may or may not be stored. The next load first makes sure that this no longer changes.</summary>
+    public void GiveUp()
+    {
+        _unsettledVersion = Head.Version;
+        IsLoaded = false;
+    }
+
+    public void LogFailure(object message, Exception failure, bool hasCaller)
+    {
+        if (!IsRefusal(failure) && (hasCaller || !TransientFailures.Include(failure)))
+            host.Log.Error(failure, "{0} has failed in its handler of {1}, and stores nothing of it", Name, message.GetType().Name);
     }
 
     /// <summary>What a decision becomes when the journal has refused its unique key.</summary>
@@ -200,6 +276,33 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         decision.Changes.Clear();
         var refusal = EntityAnswer.Of(AnswerKind.Refused, taken.Message) with { TakenIndex = taken.Index };
         return new Decision(refusal, decision.Changes, taken);
+    }
+
+    private async ValueTask<EntityCommit> CompleteAsync(PendingCommit changes, long repeatedAt)
+    {
+        await host.Journal.WriterAsync(Address.PersistenceId).ConfigureAwait(false);
+        await Journal.RequireLevelAsync().ConfigureAwait(false);
+        var commit = changes.Commit;
+        commit.PersistenceId = Address.Key;
+        commit.Head = new EntityHead(Head.Version, Math.Max(Head.RepeatedUpTo, repeatedAt), hosted.Name, id);
+        commit.Highest = _highest;
+        commit.FirstEvent = _lastEvent + 1;
+        commit.Events = await EncodeEventsAsync(changes).ConfigureAwait(false);
+        return commit;
+    }
+
+    private void OnStored(PendingCommit changes, List<RowSet> rows, long version, bool hasState)
+    {
+        InvariantViolation.Require(version > Head.Version, $"the commit of {Name} has the version {version} after {Head.Version}");
+        Head = changes.Commit.Head with { Version = version };
+        _lastEvent += changes.Events.Count;
+        _highest = changes.Events.Count > 0 ? _lastEvent : _highest;
+        entity.OnCommitted();
+        _indexer?.OnCommitted(rows, changes.Events.Count > 0);
+        IsLoaded = hasState;
+        Committed?.Invoke(changes.Commit);
+        if (changes.Erases)
+            host.OnErased();
     }
 
     private Action<object?> IndexInto(PendingCommit changes) => state => changes.Commit.Indexes = _indexer!.RowsOf(state);
@@ -234,8 +337,11 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
             return new Decision(refusal, changes, failure);
         }
 
-        if (hasCaller || !TransientFailures.Include(failure))
-            host.Log.Error(failure, "{0} has failed in its handler of {1}, and stores nothing of it", Name, message.GetType().Name);
+        // A transaction logs its failure only when that counts.
+        if (Origin?.Transaction is not { } transaction)
+            LogFailure(message, failure, hasCaller);
+        else if (transaction.Failure is OperationFailedException ended)
+            return new Decision(EntityAnswer.Of(ended.Outcome, ended.Message), changes, failure);
         return new Decision(EntityAnswer.Of(AnswerKind.Threw, EntityFailure.OfHandler(failure).Reason), changes, failure);
     }
 
@@ -260,13 +366,16 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         Address = hosted.AddressOf(id, _groups);
         Journal = journal.Entities;
 
-        var start = await Journal.ReadStartAsync(persistenceId).ConfigureAwait(false);
+        if (_unsettledVersion is { } version)
+            await journal.Transactions.SettleAsync(new RunRoot(Run: 0, Address.Group, persistenceId, version)).ConfigureAwait(false);
+        _unsettledVersion = null;
+        var start = await ReadStartAsync().ConfigureAwait(false);
         hosted.RequireOwnerOf(persistenceId, start);
         if (start.IsErasing)
         {
             // It would also erase the receipts of the next commits.
             await Journal.FinishErasuresAsync().ConfigureAwait(false);
-            start = await Journal.ReadStartAsync(persistenceId).ConfigureAwait(false);
+            start = await ReadStartAsync().ConfigureAwait(false);
         }
 
         _lastEvent = await entity.RecoverAsync(journal, persistenceId, start).ConfigureAwait(false);
@@ -282,4 +391,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         IsLoaded = true;
         Loaded?.Invoke(start.HasInbox);
     }
+
+    private ValueTask<EntityStart> ReadStartAsync() =>
+        _groups.ReadSettledStartAsync(Journal.Events, Address.PersistenceId, ShardKey, () => Terms);
 }

@@ -37,7 +37,7 @@ internal sealed class EntityProducer<TEntity>(IServiceProvider services, EntityT
     {
         var host = type.Host!;
         var hosted = host.ClassOf(typeof(TEntity));
-        return new EntityActor(new StoredEntity(host, hosted, new EntityObject(host, hosted, factory, entity), id), queue);
+        return new EntityActor(new StoredEntity(host, hosted, new EntityObject(host, hosted, factory, entity), id, queue.Self), queue);
     }
 
     private EntityQueue WrapMailbox(ActorCell cell)

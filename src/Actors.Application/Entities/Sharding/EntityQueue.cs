@@ -51,7 +51,7 @@ internal sealed class EntityQueue(IMessageQueue inner, IActorRef self, EntityTyp
     public TimeSpan? IdleTime => type.IdleTime;
 
     /// <summary>An ordinary actor would lose its timers.</summary>
-    public bool CanGiveWay => Actor is EntityActor { IsBusy: false } && !HasMessages;
+    public bool CanGiveWay => Actor is EntityActor { IsInUse: false } && !HasMessages;
 
     private IActorRef Shard => ((IInternalActorRef)self).Parent;
 

@@ -40,7 +40,7 @@ internal sealed class GracefulStop(TimeSpan stallLimit)
     {
         var stashed = (actor as IActorStash)?.Stash?.Count ?? 0;
         if (actor is not Eventsourced)
-            return actor is EntityActor { IsBusy: true } ? stashed + 1 : stashed;
+            return actor is EntityActor { IsInUse: true } ? stashed + 1 : stashed;
         var held = (PendingWrites.HeldCommands?.GetValue(actor) as IStash)?.Count ?? 0;
         var writes = (PendingWrites.OpenWrites?.GetValue(actor) as ICollection)?.Count ?? 0;
         return stashed + held + writes;

@@ -20,7 +20,8 @@ internal sealed class EntityBacklog : IBacklogRows
     public bool IsInUse(IStateReader state) => state.Level >= JournalMachine.EighthLevel;
 
     public bool NeedsWallTime(ReadOnlySpan<byte> command) =>
-        command is [(byte)JournalRequest.CommitEntities, ..] or [(byte)JournalRequest.Assemble, .., (byte)JournalRequest.CommitEntities];
+        (command is [var kind, ..] && ((JournalRequest)kind).IsOfEntities())
+        || command is [(byte)JournalRequest.Assemble, .., (byte)JournalRequest.CommitEntities];
 
     public bool MayHaveMark(ReadOnlySpan<byte> key) =>
         key is [JournalKeys.EntityKind, ..] && (Inbox.IsParcel(Inner(key)) || Typed.MayHaveMark(Inner(key)));

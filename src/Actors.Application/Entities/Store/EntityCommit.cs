@@ -33,6 +33,12 @@ internal enum CommitResult : byte
     /// <summary>After this and the next result, the same commit may be sent again.</summary>
     Undeclared = 6,
     Unclaimed = 7,
+
+    /// <summary>Another instance of the entity may have started since the draft was made.</summary>
+    TermEnded = 8,
+
+    /// <summary>The run of a transaction can no longer be decided.</summary>
+    Aborted = 9,
 }
 
 /// <summary>All that one request of an entity stores. The journal takes all of it, or nothing.</summary>
@@ -57,6 +63,7 @@ internal sealed class EntityCommit
         Alias = 15,
         Erasure = 16,
         Index = 20,
+        TokenReceipt = 21,
     }
 
     public ReadOnlyMemory<byte> PersistenceId { get; set; }
@@ -88,6 +95,9 @@ internal sealed class EntityCommit
 
     /// <summary>Why the handler has refused that parcel; usually null.</summary>
     public string? Refusal { get; set; }
+
+    /// <summary>Those of the asks with tokens in a transaction. They need level 10.</summary>
+    public List<(RequestId Token, ReadOnlyMemory<byte> Answer)> TokenReceipts { get; } = [];
 
     public List<Parcel> Messages { get; } = [];
 
@@ -156,6 +166,13 @@ internal sealed class EntityCommit
             fields.Bytes((int)Field.Index, rows.Encode().Span);
         foreach (var message in Messages)
             fields.Bytes((int)Field.Message, message.Encode());
+        foreach (var (token, answer) in TokenReceipts)
+        {
+            part.Block(token.Encode());
+            part.Block(answer.Span);
+            EndPart(Field.TokenReceipt);
+        }
+
         foreach (var timer in Timers)
         {
             part.Text(timer.Name);
@@ -196,6 +213,7 @@ internal sealed class EntityCommit
             case Field.Effect: Effects.Add(new NewEffect(part.Block(), part.Bool() ? part.Text() : null)); break;
             case Field.Snapshot: Snapshot = EntitySnapshot.Decode(bytes); break;
             case Field.Index: Indexes.Add(RowSet.Decode(bytes)); break;
+            case Field.TokenReceipt: TokenReceipts.Add((RequestId.Decode(part.Block()), part.Block())); break;
             case Field.Trace: Trace = StoredTrace.Read(ref part); break;
             default: throw new MalformedException($"the commit of an entity has the unknown field {field:D}");
         }

@@ -6,6 +6,14 @@ using Actors.Wire;
 
 namespace Actors.Persistence.EntityStore;
 
+/// <summary>A commit with the rows that its check and its storing share.</summary>
+/// <param name="List">Null when no index can concern it.</param>
+internal sealed record StagedCommit(EntityCommit Commit, EntitySpace Space, IdRecord? Record, RowList? List)
+{
+    /// <summary>The message of another commit may have listed the id since.</summary>
+    public StagedCommit Refreshed() => Record is null ? this with { Record = IdRecord.Of(Space.Journal.State, Space.Id) } : this;
+}
+
 /// <summary>Applies the commits of one command. Each has its own result.</summary>
 internal sealed class EntityCommits(ApplyContext context)
 {
@@ -20,22 +28,50 @@ internal sealed class EntityCommits(ApplyContext context)
     {
         while (reader.Remaining > 0)
         {
-            var commit = EntityCommit.Decode(reader.Block());
-            var space = EntitySpace.Of(context, commit.PersistenceId.Span);
-            var record = IdRecord.Of(context.State, space.Id);
-            var list = _indexes.ListOf(commit, space, record);
-            var result = Check(commit, space, record);
-            var index = 0L;
-            if (result is CommitResult.Stored && list is not null)
-                (result, index) = _indexes.Check(commit, list);
+            var staged = Stage(EntityCommit.Decode(reader.Block()));
+            var (result, index) = Check(staged);
             if (result is CommitResult.Stored)
-                Store(commit, space, record, list);
+                Store(staged);
             else if (result is not (CommitResult.Undeclared or CommitResult.Unclaimed))
-                DropParts(commit);
+                DropParts(staged.Commit);
             answer.Byte((byte)result);
             answer.Int64(index == 0 ? context.Index : index);
         }
 
+        End();
+    }
+
+    /// <param name="mayBeNew">False when the commit is stored without a check of its version.</param>
+    public StagedCommit Stage(EntityCommit commit, bool mayBeNew = true)
+    {
+        var space = EntitySpace.Of(context, commit.PersistenceId.Span);
+        var record = IdRecord.Of(context.State, space.Id);
+        var isNew = mayBeNew && record is null && commit.Head.Version == 0;     // with another version, the commit is fenced
+        return new StagedCommit(commit, space, record, _indexes.ListOf(commit, space, isNew));
+    }
+
+    /// <summary>Why the commit cannot be stored, with the id of the index if that is the reason.</summary>
+    public (CommitResult Result, long Index) Check(StagedCommit staged)
+    {
+        var result = Check(staged.Commit, staged.Space, staged.Record);
+        return result is CommitResult.Stored && staged.List is not null ? _indexes.Check(staged.Commit, staged.List) : (result, 0);
+    }
+
+    public void Store(StagedCommit staged) => Store(staged.Commit, staged.Space, staged.Record, staged.List);
+
+    public void MarkStale(EntitySpace space) => _indexes.MarkStale(space.Id);
+
+    public void DropParts(EntityCommit commit)
+    {
+        var events = new ByteReader(commit.Events);
+        if (events.Remaining > 0)
+            _events.DropParts(ref events);
+        Uploads.Drop(context.State, commit.Snapshot?.Content.Upload ?? 0);
+    }
+
+    /// <summary>Call it last.</summary>
+    public void End()
+    {
         _events.End();
         _indexes.End();
         _receipts.Expire(context, hasErasure: _erased.Count > 0);
@@ -113,6 +149,8 @@ internal sealed class EntityCommits(ApplyContext context)
             _receipts.Add(space, request, commit.Answer.ToArray(), commit.Erasure);
         if (commit.Alias is { } alias)
             _receipts.Add(space, alias, commit.Answer.ToArray(), commit.Erasure);
+        foreach (var (token, answer) in commit.TokenReceipts)
+            _receipts.Add(space, token, answer.ToArray(), commit.Erasure);
         if (commit.Handled > 0)
             Settle(space, commit.Handled, commit.Refusal);
         if (commit.BacklogItems > 0)
@@ -120,13 +158,5 @@ internal sealed class EntityCommits(ApplyContext context)
         commit.Snapshot?.SaveTo(space);
         if (commit.Erasure > 0)
             _erased.Add((space, commit.Erasure));
-    }
-
-    private void DropParts(EntityCommit commit)
-    {
-        var events = new ByteReader(commit.Events);
-        if (events.Remaining > 0)
-            _events.DropParts(ref events);
-        Uploads.Drop(context.State, commit.Snapshot?.Content.Upload ?? 0);
     }
 }

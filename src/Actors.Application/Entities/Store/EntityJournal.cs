@@ -1,4 +1,5 @@
 using System.Text;
+using Actors.Persistence.TransactionStore;
 using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
@@ -24,6 +25,9 @@ internal sealed record EntityStart(EntityHead Head, long Highest, long Deleted, 
     /// <summary>True while rows from before that mark are left.</summary>
     public bool IsErasing { get; init; }
 
+    /// <summary>Null unless the query has named a shard, and the class has taken part in transactions.</summary>
+    public Leftovers? Leftovers { get; init; }
+
     /// <summary>A recovery usually replays the events after this one.</summary>
     public long ReplaysAfter => Math.Max(Deleted, Snapshot?.Number ?? 0);
 
@@ -36,6 +40,7 @@ internal sealed record EntityStart(EntityHead Head, long Highest, long Deleted, 
             Snapshot = answer.Block() is { IsEmpty: false } snapshot ? EntitySnapshot.Decode(snapshot) : null,
             Erasure = answer.Remaining > 0 ? answer.Int64() : 0,
             IsErasing = answer.Remaining > 0 && answer.Bool(),
+            Leftovers = answer.Remaining > 0 ? Leftovers.Read(ref answer) : null,
         };
     }
 }
@@ -100,8 +105,12 @@ internal sealed class EntityJournal(JournalClient journal)
         return (MarkResult)(await journal.SubmitAsync(command).ConfigureAwait(false)).Span[0];
     }
 
-    public async Task<EntityStart> ReadStartAsync(string id) =>
-        EntityStart.Decode(await journal.QueryAsync(Begin(EntityQuery.Start, id)).ConfigureAwait(false));
+    public async Task<EntityStart> ReadStartAsync(string id, TermKey? shard = null)
+    {
+        var query = Begin(EntityQuery.Start, id);
+        shard?.Write(query);
+        return EntityStart.Decode(await journal.QueryAsync(query).ConfigureAwait(false));
+    }
 
     public async Task<ReceiptLookup> FindReceiptAsync(string id, RequestId request)
     {

@@ -1,3 +1,4 @@
+using Actors.Persistence.TransactionStore;
 using Actors.Replication;
 using Actors.Typed;
 using Actors.Typed.Messaging;
@@ -33,6 +34,8 @@ internal static class EntityQueries
         {
             case EntityQuery.Start:
                 ReadStart(state, space, answer);
+                if (reader.Remaining > 0)
+                    TransactionRows.LeftoversOf(state, space, TermKey.Read(ref reader))?.Write(answer);
                 break;
             case EntityQuery.Receipt:
                 ReadReceipt(ref reader, state, space, answer);

@@ -36,6 +36,9 @@ internal enum EntityRow : byte
     /// <summary>The entity's <see cref="IndexStore.RowList"/>.</summary>
     IndexList = 43,
 
+    /// <summary>Its <see cref="TransactionStore.Intent"/>.</summary>
+    Intent = 44,
+
     /// <summary>When the last erasure began, and when it was complete: see <see cref="ErasureLedger"/>.</summary>
     ErasureTimes = 45,
 
@@ -61,6 +64,11 @@ internal enum EntityRow : byte
     IndexMark = 57,
     Claim = 58,
     ClaimReview = 59,
+
+    /// <summary>For this and the next two kinds, see <see cref="TransactionStore.TransactionRows"/>.</summary>
+    Term = 60,
+    PreparedRun = 61,
+    Decision = 62,
 
     /// <summary>By its time and its persistence id: an erasure whose data may still be in a file.</summary>
     OpenErasure = 64,

@@ -156,7 +156,7 @@ internal sealed class ClientSession(
         if (request.Serializer is not (NamedTypeSerializer.Id or EntitySerializer.Id))
             throw new SerializationException(Unnamed);
         var failure = _payloads.Read(request, out message);
-        var isNamed = message is EntityRequest ask
+        var isNamed = message is EntityRequest { Transaction: null } ask
             ? new ByteReader(ask.Payload).Int32() == NamedTypeSerializer.Id
             : message is not EntityMessage;
         return isNamed ? failure : throw new SerializationException(Unnamed);

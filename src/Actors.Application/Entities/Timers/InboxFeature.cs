@@ -15,7 +15,11 @@ internal sealed class InboxFeature : NodeFeature
 
     public override void RequireServices(IServiceProvider services, Config hocon) => _ = InboxGuard.IsPausedIn(hocon);
 
-    public override void Configure(AkkaConfigurationBuilder akka) => NodeRole.Add(akka, ErasureRoles.Known);
+    public override void Configure(AkkaConfigurationBuilder akka)
+    {
+        NodeRole.Add(akka, ErasureRoles.Known);
+        NodeRole.Add(akka, ErasureRoles.KnowsTransactions);
+    }
 
     private static void Start(HostParts parts)
     {

@@ -3,8 +3,8 @@ using Actors.Indexes;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Projections;
 using Actors.Replication;
+using Actors.Transactions;
 using Actors.Typed;
-using Akka.Actor;
 using Akka.Event;
 
 namespace Actors.EntityRuntime;
@@ -19,7 +19,7 @@ internal sealed class InboxRunner
 
     private readonly StoredEntity _entity;
     private readonly InboxGuard _guard;
-    private readonly IActorRef _self;
+    private readonly Func<EntityTransactions> _transactions;
     private readonly List<InboxItem> _page = [];
     private readonly HashSet<string> _stuckSenders = [];
     private HashSet<long>? _survived;       // the waiting parcels whose handlers have ended here, so that they are no suspects
@@ -33,12 +33,12 @@ internal sealed class InboxRunner
     private long _passedAt;
     private long? _warnedAt;
 
-    /// <param name="self">The entity's actor.</param>
-    public InboxRunner(StoredEntity entity, InboxGuard guard, IActorRef self)
+    /// <param name="transactions">Called only for a transaction.</param>
+    public InboxRunner(StoredEntity entity, InboxGuard guard, Func<EntityTransactions> transactions)
     {
         _entity = entity;
         _guard = guard;
-        _self = self;
+        _transactions = transactions;
         entity.Loaded += OnLoaded;
         entity.Committed += OnCommitted;
     }
@@ -200,7 +200,7 @@ internal sealed class InboxRunner
 
         var run = new MarkedRun(_entity.Journal, new ParcelMark(_entity.Address.PersistenceId, item.Number, _guard.Process));
         _awaitsGuard = true;        // before the attempt, because the wake may come at once
-        if (!_guard.TryEnter(run, _self))
+        if (!_guard.TryEnter(run, _entity.Self))
         {
             _page.Insert(0, item);
             return Progress.Deferred;
@@ -265,7 +265,12 @@ internal sealed class InboxRunner
             var context = CallerContext.Parse(PayloadStamp.Split(item.Parcel.Payload).Stamp.Context);
             var origin = new CallOrigin(_entity.Name, item.Id, callers: []) { Context = context };
             var time = DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(item.Row.Time, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
-            var decision = await _entity.DecideAsync(message, origin, time, meter.Span, hasCaller: false).ConfigureAwait(false);
+            var decided = _entity.Hosted.Class.IsTransactional(message)
+                ? await _transactions().Root.DecideAsync(message, origin, time, meter.Span, hasCaller: false, mayHaveRun: true)
+                    .ConfigureAwait(false)
+                : await _entity.DecideAsync(message, origin, time, meter.Span, hasCaller: false).ConfigureAwait(false);
+            if (decided is not { } decision)
+                return ReadAgain();
             if (decision.Failure is { } failure && TransientFailures.Include(failure))
             {
                 Warn($"its {SubjectOf(item.Parcel)}", failure);

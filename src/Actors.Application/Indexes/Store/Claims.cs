@@ -1,4 +1,5 @@
 using Actors.Persistence.EntityStore;
+using Actors.Persistence.TransactionStore;
 using Actors.Replication;
 using Actors.Typed;
 using Actors.Wire;
@@ -17,6 +18,9 @@ internal sealed record Claim(long Index, byte[] Hash, byte[] Owner)
     /// <summary>The revision at which it was claimed last.</summary>
     public long Revision { get; init; }
 
+    /// <summary>The run of the transaction that has claimed it last; usually 0.</summary>
+    public long Run { get; init; }
+
     /// <summary>The claims of all owners of the key begin with this.</summary>
     public byte[] Prefix => [.. IndexKeys.Claims(Index), .. Hash];
 
@@ -28,6 +32,7 @@ internal sealed record Claim(long Index, byte[] Hash, byte[] Owner)
     {
         Version = reader.Int64(),
         Revision = reader.Int64(),
+        Run = reader.Int64(),
     };
 
     /// <summary>Its <see cref="Revision"/> is that of the review.</summary>
@@ -44,7 +49,7 @@ internal sealed record Claim(long Index, byte[] Hash, byte[] Owner)
     public Claim With(byte[] row)
     {
         var reader = new ByteReader(row);
-        return this with { Version = reader.Int64(), Revision = reader.Int64() };
+        return this with { Version = reader.Int64(), Revision = reader.Int64(), Run = reader.Int64() };
     }
 
     public void Write(ByteWriter writer)
@@ -59,6 +64,7 @@ internal sealed record Claim(long Index, byte[] Hash, byte[] Owner)
     {
         writer.Int64(Version);
         writer.Int64(Revision);
+        writer.Int64(Run);
     }
 }
 
@@ -171,7 +177,7 @@ internal sealed class Claims(ApplyContext context)
     private void Put(Claim claim)
     {
         var version = Math.Max(claim.Version, Stored(claim)?.Version ?? 0);
-        var row = new ByteWriter(2 * sizeof(long));
+        var row = new ByteWriter(3 * sizeof(long));
         (claim with { Version = version, Revision = context.Index }).WriteRow(row);
         context.State.Put(claim.Key, row.ToArray());
         _writer.PlanReview(claim);
@@ -183,6 +189,14 @@ internal sealed class Claims(ApplyContext context)
         var rows = new RowList(space, _writer.Catalog).Find(index)?.Rows ?? [];
         if (rows.Exists(row => IndexKeys.HashOf(claim.Index, row.Key).SequenceEqual(claim.Hash)))
             return ClaimResult.Held;
+
+        // No fence stops an intent, so the claim is reviewed again.
+        if (TransactionRows.IntentIn(space) is not null)
+        {
+            _writer.PlanReview(claim);
+            return ClaimResult.Open;
+        }
+
         var head = EntityHead.In(space);
         if (head.Version != claim.Version)
             return ClaimResult.Void;

@@ -33,14 +33,13 @@ internal sealed class IndexedCommits(ApplyContext context)
     }
 
     /// <summary>Null for a commit that no index can concern.</summary>
-    public RowList? ListOf(EntityCommit commit, EntitySpace space, IdRecord? record)
+    public RowList? ListOf(EntityCommit commit, EntitySpace space, bool isNew)
     {
         if (commit.Indexes.Count > 0 && context.State.Level < JournalMachine.TenthLevel)
             throw new MalformedException("the commit of an entity has rows of indexes below their level");
         var catalog = _writer.Catalog;
         var mayHaveOldKeys = commit.Erasure > 0 && catalog.LastNumber > 0;
         var isIndexed = commit.Indexes.Count > 0 || catalog.All.Exists(index => index.Definition.Owner.Type == commit.Head.Type);
-        var isNew = record is null && commit.Head.Version == 0;     // with another version, the commit is fenced
         return isIndexed || mayHaveOldKeys ? new RowList(space, catalog, isNew) : null;
     }
 

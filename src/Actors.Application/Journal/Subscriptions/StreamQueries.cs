@@ -68,7 +68,7 @@ internal static class StreamQueries
     }
 
     private static Task<EntityStart[]> ReadStartsAsync(JournalClient client, string[] ids) =>
-        Task.WhenAll(ids.Select(client.Entities.ReadStartAsync));
+        Task.WhenAll(ids.Select(id => client.Entities.ReadStartAsync(id)));
 
     private static DeletionState DeletionOf(IStateReader state, ReadOnlyMemory<byte> id, Subscription? subscription, long after)
     {

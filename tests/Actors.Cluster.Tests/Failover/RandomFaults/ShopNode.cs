@@ -15,7 +15,7 @@ internal sealed class ShopNode : IDisposable
     private bool _isHeld;
     private int _starts;
 
-    public ShopNode(int number, Network network, string program, string folder, string settings)
+    public ShopNode(int number, Network network, string program, string folder, string settings, params string[] arguments)
     {
         Number = number;
         Http = new HttpNode(Url, network.Namespace(number));
@@ -36,7 +36,8 @@ internal sealed class ShopNode : IDisposable
             "--Logging:LogLevel:Akka.Cluster=Debug",        // the level of Akka's information, such as a rebalance
             "--Logging:LogLevel:Microsoft.AspNetCore.Diagnostics=None",     // a trace for each request that times out
         ];
-        string[] template = [NodeProgram.DotNet, "exec", program, "--contentRoot", Path.GetDirectoryName(program)!, "--urls", Url];
+        string[] template =
+            [NodeProgram.DotNet, "exec", program, .. arguments, "--contentRoot", Path.GetDirectoryName(program)!, "--urls", Url];
         _process = new LoggedProcess([.. inNamespace, .. template, .. logging], LogFile, folder)
         {
             Variables = { ["ACTORS_CONFIG"] = $"{this}.conf" },

@@ -24,6 +24,7 @@ const string Common = """
 var builder = Shop.CreateBuilder(args);
 var seeds = builder.Setting("hosts").Split(',').Select(host => $"{host}:{Shop.ClusterPort}").ToList();
 var hasUsers = builder.Setting("users") == bool.TrueString;
+var hasAccounts = builder.Setting("accounts") == bool.TrueString;
 builder.Services.AddHealthChecks();
 if (builder.Setting("system") == "akka-sql")
     AddSql();
@@ -37,6 +38,8 @@ Shop.Run<CartItems>(builder, app =>
 {
     app.MapGet("/relay", (int teams, int seconds, bool sends) =>
         Relay.RunAsync(new Entities<Relay>(app.Services.GetRequiredService<ActorSystem>()), teams, seconds, sends));
+    if (hasAccounts)
+        app.MapAccounts();
     if (!hasUsers)
         return;
     app.MapUsers();
@@ -49,18 +52,23 @@ void AddActors<TCart>() where TCart : class
     builder.Services.AddSingleton<IShop<CartItems>, AkkaShop<TCart>>();
     if (hasUsers)
         builder.Services.AddSingleton<IUsers, AkkaUsers>().AddSingleton<AkkaUsers>();
+    if (hasAccounts)
+        builder.Services.AddSingleton<IAccounts, AkkaAccounts>();
     var config = $$"""
         actors {
           cluster = app, node = {{builder.Setting("node")}}, address = "{{builder.Setting("host")}}:{{Shop.ClusterPort}}", insecure = on
           seeds = {{JsonSerializer.Serialize(seeds)}}, initial-nodes = [n1, n2, n3]
           data-directory = {{JsonSerializer.Serialize(builder.Setting("data"))}}
         }
+        akka.persistence.journal.replicated.groups = {{(builder.Setting("system") == "actors-groups" ? 4 : 1)}}
         """;
     builder.AddActors("app", shop =>
     {
         shop.AddEntity<TCart>("carts");
         if (builder.Setting("relays") == bool.TrueString)
             shop.AddEntity<Relay>("relays");
+        if (hasAccounts)
+            shop.AddEntity<Account>("accounts");
         if (hasUsers)
         {
             shop.AddEntity<User>("users").AddEntity<PlainUser>("plain-users");

@@ -120,5 +120,6 @@ internal sealed class ShopCluster(ShopOrder order) : IDisposable
         $"--host={Network.Address(node)}", $"--hosts={string.Join(',', Numbers.Select(Network.Address))}",
         $"--data={_folder}/n{node}", $"--database={database}", $"--relays={order.Options.Parts.Contains(ShopPart.Messages)}",
         $"--users={order.Options.Parts.Any(part => part is ShopPart.Indexes or ShopPart.IndexGrowth)}",
+        $"--accounts={order.Options.Parts.Contains(ShopPart.Transfers)}",
     ]);
 }

@@ -66,6 +66,15 @@ internal sealed class ShopRound(ShopCluster cluster, ShopRun.Options options, Ca
                 rates.Add(await round.MeasureAsync(name, request, order.Options.Seconds));
         }
 
+        if (order.Options.Parts.Contains(ShopPart.Transfers))
+        {
+            var transfers = new TransferRound(cluster, order.Options, cancellation);
+            await transfers.WarmUpAsync();
+            foreach (var (name, request) in transfers.Rates)
+                rates.Add(await round.MeasureAsync(name, request, order.Options.Seconds));
+            await transfers.RequireBalancedAsync();
+        }
+
         var growth = order.Options.Parts.Contains(ShopPart.IndexGrowth) && !order.System.UsesPostgres ? await indexes.GrowAsync() : null;
         return new RoundResult(order.System.Name, cluster.Versions, rates, idle) { Start = start, Relay = relay, Growth = growth };
     }

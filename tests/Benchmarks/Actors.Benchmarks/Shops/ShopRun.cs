@@ -13,6 +13,7 @@ internal enum ShopPart
     Messages,
     Indexes,
     IndexGrowth,
+    Transfers,
     Idle,
     KillYoung,
     KillOldest,

@@ -4,14 +4,6 @@ using Akka.Actor;
 
 namespace Actors.SimulatedBank;
 
-/// <summary>A property of the swarm does not hold.</summary>
-public sealed class PropertyException(string property, string detail) : Exception($"[{property}] {detail}")
-{
-    /// <summary>The property in the text of such an exception, for a report; null for another exception.</summary>
-    public static string? PropertyIn(string text) =>
-        text.Split($"{nameof(PropertyException)}: [") is [_, var rest] ? rest.Split(']')[0] : null;
-}
-
 /// <summary>Sees all nodes and all clients of the swarm, and keeps the first property that breaks.</summary>
 public sealed class Witness(Action<string> log)
 {

@@ -21,6 +21,7 @@ import { dateAndTime, utc } from "./words.js";
  * @property {string} group
  * @property {unknown} state
  * @property {string | null} failure
+ * @property {string | null} holder
  * @property {EntityEvent[]} events
  * @property {Waiting[]} waiting
  * @property {string | null} remark
@@ -149,6 +150,7 @@ function linkToEvents({ persistenceId }) {
 
 /** @param {Entity} entity */
 const partsOf = entity => [
+  entity.holder ? html("p", {}, `It was held by ${entity.holder}.`) : "",
   html("h4", {}, "State"),
   entity.failure ? html("p", { class: "bad" }, `It cannot start: ${entity.failure}`) : jsonOf(entity.state),
   html("h4", {}, "Timers, messages and effects"),

@@ -1,0 +1,80 @@
+using Actors.Application.Tests.Durable;
+using Actors.Replication;
+using Actors.Replication.Operations;
+
+namespace Actors.Application.Tests.Transactions;
+
+[Gate]
+public sealed class TransactionMistakeTests : DealTest
+{
+    [Theory, MemberData(nameof(Layouts))]
+    public async Task It_may_change_a_hundred_entities_and_read_a_thousand(int groups)
+    {
+        await StartAsync(groups);
+
+        var changed = await Assert.ThrowsAsync<OperationFailedException>(() => DealAsync("times 100 ask b# record lost"));
+        var read = await Assert.ThrowsAsync<OperationFailedException>(() => DealAsync("times 1000 ask b# see it"));
+        await DealAsync("record 1; times 99 ask b# record 2; times 999 ask b# see it");
+
+        Assert.Equal((Outcome.Failed, Outcome.Failed), (changed.Outcome, read.Outcome));
+        Assert.Contains("may change 100 entities: use Send", changed.Message);
+        Assert.Contains("may read 1000 entities: use Send", read.Message);
+        await HasAsync("1 | 2 | 2 | ", "b0", "b98", "b99");
+    }
+
+    [Theory]
+    [InlineData("ordinary", "cannot take part in a transaction")]
+    [InlineData("publish", "emit an effect")]
+    [InlineData("ask b ask c ask b record x", "Notebook 'b'")]
+    public async Task What_cannot_be_undone_or_waits_for_itself_fails_with_its_cause(string step, string cause)
+    {
+        await StartAsync(groups: 1, app => app.AddEntity<OrdinaryNotebook>("ordinary", shards: 2).AddTopic<DealNews>("news"));
+
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => DealAsync($"ask a record 1; {step}"));
+
+        Assert.Contains(cause, failure.Message);
+        Assert.Equal(" |  | ", await LinesAsync("a", "b"));
+    }
+
+    [Fact]
+    public async Task A_handler_that_exceeds_its_time_frees_its_entities()
+    {
+        Knobs = new Knobs { HandlerTimeout = TimeSpan.FromSeconds(2) };
+        await StartAsync(groups: 1);
+
+        await Assert.ThrowsAnyAsync<Exception>(() => DealAsync("ask a record 1; wait"));
+
+        Assert.Equal(["2"], await RunAsync("record 2", id: "a"));
+    }
+
+    [Fact]
+    public async Task A_handler_without_the_mark_keeps_its_ask_and_the_log_names_the_mark()
+    {
+        await StartAsync(groups: 1);
+
+        await Assert.ThrowsAsync<OperationFailedException>(() => RunAsync("ask a record 1; reject", id: "b"));
+
+        Assert.Equal(["1"], await RunAsync(id: "a"));
+        await Eventually.TrueAsync("the log has the advice", () => App.Log.Any(line => $"{line}".Contains("mark it with [Transactional]")));
+    }
+
+    [Fact]
+    public async Task The_mark_on_another_method_refuses_the_start()
+    {
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => StartAsync(groups: 1, app => app.AddEntity<Mismarked>("mismarked")));
+
+        Assert.Contains("Help is no handler, so its [Transactional] does nothing", failure.Message);
+    }
+
+    private sealed class Mismarked : Entity<Notes>, IHandles<Script, Notes>
+    {
+        protected override Notes Initial => new([]);
+
+        public Notes Handle(Script request) => Help();
+
+        protected override Notes Apply(Notes state, object change) => state;
+
+        [Transactional]
+        private Notes Help() => State;
+    }
+}

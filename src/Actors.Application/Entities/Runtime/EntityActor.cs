@@ -147,6 +147,8 @@ internal sealed class EntityActor : UntypedActor, IWithUnboundedStash
             MoveLater(message);
         else
             AnswerPlainly(message, answer);
+        if (HoldsRequests)
+            _isStepDue = false;     // that step may wait in the stash, behind a request
         Continue();
     }
 
@@ -156,12 +158,7 @@ internal sealed class EntityActor : UntypedActor, IWithUnboundedStash
         RunAgainLater(tell);
     }
 
-    private void RunAgainLater(object request)
-    {
-        Stash.Prepend([new Envelope(request, Sender)]);
-        if (HoldsRequests)
-            _isStepDue = false;     // that step may wait in the stash, behind this request
-    }
+    private void RunAgainLater(object request) => Stash.Prepend([new Envelope(request, Sender)]);
 
     private void Continue()
     {

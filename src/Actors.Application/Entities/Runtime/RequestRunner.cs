@@ -148,6 +148,8 @@ internal sealed class RequestRunner(StoredEntity entity, InboxRunner inbox, Func
         var hold = call?.Transaction is null ? null : transactions().Hold;
         if (hold is not null && await hold.PrepareAsync(call!.Transaction!).ConfigureAwait(false) is { } known)
             return known;
+        if (inbox.HoldsRequests)
+            return null;
         var canonicalAsSent = CanonicalFingerprintOf(sent, call);
         var isUpgraded = canonicalAsSent is not null && !ReferenceEquals(sent, request);
         var canonical = isUpgraded ? entity.Host.Messages.CanonicalFingerprintOf(request) : canonicalAsSent;

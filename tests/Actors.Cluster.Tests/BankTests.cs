@@ -98,7 +98,8 @@ public sealed class BankTests(ITestOutputHelper output) : IDisposable
 
     private async Task CheckSavingsAsync()
     {
-        var answers = await Task.WhenAll(Enumerable.Range(0, Savers).Select(id => _nodes[0].Http.SendAsync(HttpMethod.Get, $"/savings/{id}")));
+        var answers = await Task.WhenAll(
+            Enumerable.Range(0, Savers).Select(id => _nodes[0].Http.SendAsync(HttpMethod.Get, $"/savings/{id}")));
         var amounts = Array.ConvertAll(answers, answer => JsonElement.Parse(answer.Body).GetProperty("amount").GetInt64());
         Assert.Equal(100 * Savers, amounts.Sum());
         Assert.Contains(amounts, amount => amount != 100);

@@ -40,6 +40,6 @@ public sealed class ListHistoryTests
 
     private static Sight Empty(string list, int appends = 0) => new(list, Length: 0, Hash: 0, Cents: 0, appends);
 
-    private string? FailureOf(int[] a, int[] b) =>
-        Record.Exception(() => _history.Check(new Dictionary<string, int[]> { ["a"] = a, ["b"] = b, [Lists.Copies] = [.. a, .. b] }))?.Message;
+    private string? FailureOf(int[] a, int[] b) => Record.Exception(() =>
+        _history.Check(new Dictionary<string, int[]> { ["a"] = a, ["b"] = b, [Lists.Copies] = [.. a, .. b] }))?.Message;
 }

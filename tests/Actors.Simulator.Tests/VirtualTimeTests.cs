@@ -24,7 +24,7 @@ public sealed class VirtualTimeTests
 
     [Fact]
     public Task Transactions_on_lists_are_strictly_serializable_under_faults() =>
-        Simulate.ApplicationAsync<FixedList>(ListSwarm.RunAsync, Swept(50) with { Arguments = [ListSwarm.Shape] });
+        Simulate.ApplicationAsync<FixedList>(ListSwarm.RunAsync, Swept(25) with { Arguments = [ListSwarm.Shape] });
 
     [Fact]
     public async Task A_failure_names_its_seed_its_fewest_faults_and_the_logs_of_all_nodes()

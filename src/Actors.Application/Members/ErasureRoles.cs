@@ -31,7 +31,8 @@ internal sealed class ErasureRoles(ActorSystem system, IHostedNode host)
         !member.HasRole(Known) && member.Roles.Any(role => role is AkkaMembers.Role || IsOfEntity(role)));
 
     /// <summary>Null for none. Such a member would not wait for an intent.</summary>
-    public string? FindMemberWithoutTransactions() => Find(static member => !member.HasRole(KnowsTransactions) && member.Roles.Any(IsOfEntity));
+    public string? FindMemberWithoutTransactions() =>
+        Find(static member => !member.HasRole(KnowsTransactions) && member.Roles.Any(IsOfEntity));
 
     public string? FindReader(string projection) => Find(member => member.HasRole(OfProjection(projection)));
 

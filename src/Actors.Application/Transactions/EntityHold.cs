@@ -142,12 +142,13 @@ internal sealed class EntityHold
     private EntityAnswer WithinLimit(EntityAnswer answer, RunInfo run)
     {
         const int BytesPerPart = 128;
-        var bytes = answer.Payload.Length + answer.Parts!.Sum(part =>
-            BytesPerPart + (3 * part.Stored.PersistenceId.Length) + part.Instance.Path.Length + (part.Stored.Draft?.Commit.Bytes.Length ?? 0));
+        var bytes = answer.Payload.Length + answer.Parts!.Sum(part => BytesPerPart
+            + (3 * part.Stored.PersistenceId.Length) + part.Instance.Path.Length + (part.Stored.Draft?.Commit.Bytes.Length ?? 0));
         if (bytes <= MaxAnswerBytes)
             return answer;
         _drafts.Signal(answer.Parts![1..], new TransactionSignal(SignalKind.GiveUp, run.Id));
-        var reason = $"the reply of {_entity.Name} and the changes below it may have {MaxAnswerBytes} bytes: ask from the first handler, or use Send";
+        var reason = $"the reply of {_entity.Name} and the changes below it may have {MaxAnswerBytes} bytes: "
+            + "ask from the first handler, or use Send";
         return EntityAnswer.Of(AnswerKind.Refused, reason) with { EndsRun = true, Parts = [answer.Parts[0].AsRead()] };
     }
 

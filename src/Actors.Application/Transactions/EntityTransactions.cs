@@ -185,7 +185,8 @@ internal sealed class EntityTransactions
         if (_hasWarned || Hold.Duration < LongHold)
             return;
         _hasWarned = true;
-        _entity.Host.Log.Warning("{0} is held by {1}: ask busy entities last, and leave slow work to an effect", _entity.Name, DescribeHolder());
+        _entity.Host.Log.Warning(
+            "{0} is held by {1}: ask busy entities last, and leave slow work to an effect", _entity.Name, DescribeHolder());
     }
 
     private string DescribeHolder()
@@ -195,7 +196,8 @@ internal sealed class EntityTransactions
         return _scope is { } scope ? $"a transaction of {scope.Run.Name}, whose handler runs" : "";
     }
 
-    private void Tell(RunInfo run, SignalKind kind) => run.Root.Tell(new TransactionSignal(kind, run.Id), _entity.Host.System, _entity.Self);
+    private void Tell(RunInfo run, SignalKind kind) =>
+        run.Root.Tell(new TransactionSignal(kind, run.Id), _entity.Host.System, _entity.Self);
 
     private void PlanTick()
     {

@@ -14,22 +14,15 @@ internal static class OpenRuns
         /// <exception cref="OperationFailedException">The group is of another journal.</exception>
         public TransactionJournal TransactionsOf(string group) =>
             groups.Unchecked.FirstOrDefault(client => client.Group.Id.Value == group)?.Transactions
-            ?? throw new OperationFailedException(Outcome.Failed, $"an entity of the transaction is in another journal, '{group}': use Send");
-
-        /// <summary>Returns the new version in each group of the decision.</summary>
-        public Task<long[]> StoreIntentsAsync(OpenRun decision) =>
-            Task.WhenAll(decision.Names.Select(group => groups.TransactionsOf(group).StoreIntentsAsync(decision.Root.Run)));
+            ?? throw new OperationFailedException(Outcome.Failed, $"a transaction cannot reach the other journal '{group}': use Send");
 
         /// <summary>Only for a run that can no longer be decided. It never throws.</summary>
         public async Task DropIntentsAsync(long run, IEnumerable<string> names)
         {
-            var drops = groups.Unchecked.IntersectBy(names, client => client.Group.Id.Value).Select(each => each.Transactions.DropIntentsAsync(run));
+            var drops = groups.Unchecked.IntersectBy(names, client => client.Group.Id.Value)
+                .Select(each => each.Transactions.DropIntentsAsync(run));
             await Task.WhenAll(drops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-
-        /// <summary>Only after all intents are stored. It never throws.</summary>
-        public async Task TryForgetAsync(RunRoot root) =>
-            await groups.TransactionsOf(root.Group).ForgetDecisionAsync(root).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         /// <summary>The start of an entity, when no earlier instance and no run can change it any more.</summary>
         /// <param name="terms">Called only if the shard has a term.</param>
@@ -86,7 +79,8 @@ internal static class OpenRuns
 
         private async Task FinishAsync(OpenRun decision)
         {
-            await groups.StoreIntentsAsync(decision).ConfigureAwait(false);
+            var stores = decision.Names.Select(group => groups.TransactionsOf(group).StoreIntentsAsync(decision.Root.Run));
+            await Task.WhenAll(stores).ConfigureAwait(false);
             await groups.TransactionsOf(decision.Root.Group).ForgetDecisionAsync(decision.Root).ConfigureAwait(false);
         }
     }

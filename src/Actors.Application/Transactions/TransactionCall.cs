@@ -28,7 +28,9 @@ internal sealed class TransactionCall(CallTable table, CallOrigin origin, string
     {
         if (UnionType.TryWrap<TReply>(reply, out var typed))
             return typed;
-        return reply is null ? default! : throw new ArgumentException($"{target} has answered with {reply.GetType()}: reply with {typeof(TReply)}");
+        return reply is null
+            ? default!
+            : throw new ArgumentException($"{target} has answered with {reply.GetType()}: reply with {typeof(TReply)}");
     }
 
     protected override CausedWrites? NoteCall() => null;

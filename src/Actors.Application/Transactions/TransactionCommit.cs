@@ -62,48 +62,64 @@ internal sealed class TransactionCommit(JournalGroups groups, RunRoot root, List
         }
     }
 
+    // Without reads in other groups, the root's group needs no intents: its one entry is the moment at which all versions hold.
     private async Task CommitInSeveralGroupsAsync()
     {
-        var writers = parts.Where(part => part.HasDraft).GroupBy(part => part.Group).ToDictionary(same => same.Key, same => same.ToList());
+        var decidesAtOnce = parts.TrueForAll(part => part.HasDraft || part.Group == root.Group);
+        var writers = parts.Where(part => part.HasDraft && !(decidesAtOnce && part.Group == root.Group))
+            .GroupBy(part => part.Group).ToDictionary(same => same.Key, same => same.ToList());
         var decision = new OpenRun(root, [.. writers.Keys.Where(group => group != root.Group)]);
         _isInDoubt = true;
-        var isPrepared = false;
+        var mayBeDecided = false;
         try
         {
-            isPrepared = await TryPrepareAsync(writers).ConfigureAwait(false) && await AreReadsCurrentAsync().ConfigureAwait(false);
+            var isPrepared = await TryPrepareAsync(writers).ConfigureAwait(false);
+            mayBeDecided = isPrepared && (decidesAtOnce || await AreReadsCurrentAsync().ConfigureAwait(false));
+            if (!mayBeDecided)
+                return;
+            var decided = await DecideAsync(decision, decidesAtOnce).ConfigureAwait(false);
+            mayBeDecided = decided.IsStored;
+            if (decided.IsStored)
+                await StoreInOtherGroupsAsync(decision, decided.Value).ConfigureAwait(false);
         }
         finally
         {
             // The entities and the sweeper drop what this leaves.
-            if (!isPrepared)
+            if (!mayBeDecided)
                 _ = groups.DropIntentsAsync(root.Run, writers.Keys);
         }
+    }
 
-        if (!isPrepared)
-            return;
-        var decided = await groups.TransactionsOf(root.Group).DecideAsync(decision).ConfigureAwait(false);
-        if (!decided.IsStored)
-        {
-            Refusal = decided;
-            return;
-        }
-
-        await StoreInOtherGroupsAsync(decision, decided.Value).ConfigureAwait(false);
+    private async Task<StepResult> DecideAsync(OpenRun decision, bool hasNoIntents)
+    {
+        var journal = groups.TransactionsOf(root.Group);
+        var own = parts.FindAll(part => part.Group == root.Group);
+        var deciding = hasNoIntents
+            ? journal.CommitAndDecideAsync(decision, own.ConvertAll(part => part.Stored))
+            : journal.DecideAsync(decision);
+        var result = await deciding.ConfigureAwait(false);
+        if (!result.IsStored)
+            NoteRefusal(result, own);
+        return result;
     }
 
     private async Task StoreInOtherGroupsAsync(OpenRun decision, long rootVersion)
     {
         try
         {
-            var versions = await groups.StoreIntentsAsync(decision).ConfigureAwait(false);
+            var stores = decision.Names.Select(group => groups.TransactionsOf(group).StoreIntentsAsync(root.Run, joinsCommits: true));
+            var versions = await Task.WhenAll(stores).ConfigureAwait(false);
             _versions = new(decision.Names.Zip(versions, KeyValuePair.Create)) { [root.Group] = rootVersion };
-            _ = groups.TryForgetAsync(root);
+            _ = TryForgetAsync();
         }
         catch (OperationFailedException e)
         {
             throw new OperationFailedException(Outcome.Unknown, $"the transaction is decided, and waits for a group: {e.Message}");
         }
     }
+
+    private async Task TryForgetAsync() => await groups.TransactionsOf(root.Group).ForgetDecisionAsync(root, joinsCommits: true)
+        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task<bool> TryPrepareAsync(Dictionary<string, List<TransactionPart>> writers)
     {
@@ -122,10 +138,14 @@ internal sealed class TransactionCommit(JournalGroups groups, RunRoot root, List
 
     private bool IsAccepted(StepResult result, List<TransactionPart> submitted)
     {
-        if (result.IsStored)
-            return true;
+        if (!result.IsStored)
+            NoteRefusal(result, submitted);
+        return result.IsStored;
+    }
+
+    private void NoteRefusal(StepResult result, List<TransactionPart> submitted)
+    {
         Refusal = result;
-        Culprit = result.NamesIndex ? null : submitted[(int)result.Value];
-        return false;
+        Culprit = result.NamesIndex || result.Result is CommitResult.Aborted ? null : submitted[(int)result.Value];
     }
 }

@@ -31,7 +31,8 @@ internal sealed class TransactionHost(ErasureRoles members, ILoggingAdapter log)
                 throw NotReady($"all nodes of the group '{groups.Names[group]}'");
         }
 
-        static OperationFailedException NotReady(string where) => new(Outcome.Unavailable, $"a transaction needs {VersionNames.Own} on {where}");
+        static OperationFailedException NotReady(string where) =>
+            new(Outcome.Unavailable, $"a transaction needs {VersionNames.Own} on {where}");
     }
 
     /// <summary>A handler without the mark has failed after it may have changed another entity. That may be meant.</summary>

@@ -128,7 +128,8 @@ internal sealed class TransactionScope(RunInfo run, IReadOnlyDictionary<long, lo
 
     // The entity may have a draft of the ask, so no handler can go on without it.
     private static Exception UnansweredFailure(Exception? cause) => cause as SerializationException as Exception
-        ?? new OperationFailedException(Outcome.Unavailable, $"nothing of the transaction is stored: {cause?.Message ?? "an ask was cancelled"}");
+        ?? new OperationFailedException(
+            Outcome.Unavailable, $"nothing of the transaction is stored: {cause?.Message ?? "an ask was cancelled"}");
 
     private async Task ReleaseLateAsync(Task<EntityAnswer> call)
     {
@@ -142,7 +143,7 @@ internal sealed class TransactionScope(RunInfo run, IReadOnlyDictionary<long, lo
         lock (_lock)
         {
             if (answer.Kind is AnswerKind.Conflict)
-                EndIn(answer.Reason is nameof(Transactions.Conflict.Outdated) ? Transactions.Conflict.Outdated : Transactions.Conflict.Yielded);
+                EndIn(Enum.Parse<Conflict>(answer.Reason));
             else if (answer.EndsRun)
                 End(failureOf(answer));
             else if (_parts.Count >= MaxChanged && WhyTooLarge() is { } reason)

@@ -37,7 +37,8 @@ public sealed class TransactionOperatorTests : DealTest
             if (instrument.Name.StartsWith("actors.transaction.", StringComparison.Ordinal))
                 self.EnableMeasurementEvents(instrument);
         };
-        listener.SetMeasurementEventCallback<long>((metric, _, tags, _) => measured.Enqueue($"{metric.Name} {tags[0].Value} {tags[1].Value}"));
+        listener.SetMeasurementEventCallback<long>((metric, _, tags, _) =>
+            measured.Enqueue($"{metric.Name} {tags[0].Value} {tags[1].Value}"));
         listener.SetMeasurementEventCallback<double>((metric, _, tags, _) => measured.Enqueue($"{metric.Name} {tags[0].Value}"));
         listener.Start();
 
@@ -67,7 +68,8 @@ public sealed class TransactionOperatorTests : DealTest
 
         await DealAsync("ask a ask b record 1");
 
-        await Eventually.TrueAsync("all handlers have a span", () => spans.Any(span => PathOf(span) == "/dealers Deal/books Script/books Script"));
+        await Eventually.TrueAsync(
+            "all handlers have a span", () => spans.Any(span => PathOf(span) == "/dealers Deal/books Script/books Script"));
         Assert.Contains(spans, span => span.OperationName == "actors.submit" && ParentOf(span)?.DisplayName == "dealers Deal");
 
         Activity? ParentOf(Activity span) => spans.FirstOrDefault(each => each.SpanId == span.ParentSpanId);

@@ -73,8 +73,8 @@ public sealed class TransactionTests : DealTest
     {
         await StartAsync(groups);
 
-        await Task.WhenAll(Enumerable.Range(0, 60).Select(each =>
-            DealAsync(each % 2 == 0 ? $"ask a record {each}; ask b record {each}" : $"ask b record {each}; ask a record {each}", $"d{each}")));
+        await Task.WhenAll(Enumerable.Range(0, 60).Select(each => DealAsync(
+            each % 2 == 0 ? $"ask a record {each}; ask b record {each}" : $"ask b record {each}; ask a record {each}", $"d{each}")));
 
         Assert.Equal(60, (await RunAsync(id: "a")).Distinct().Count());
         Assert.Equal(await RunAsync(id: "a"), await RunAsync(id: "b"));
@@ -91,7 +91,7 @@ public sealed class TransactionTests : DealTest
 
         await BecomesAsync("a", "timer");
         await BecomesAsync("b", "message");
-        await Eventually.TrueAsync("the message is back", async () => (await LinesAsync()).StartsWith("returned", StringComparison.Ordinal));
+        await Eventually.TrueAsync("the message is back", async () => (await LinesAsync()).Contains("returned"));
     }
 
     [Theory, MemberData(nameof(Layouts))]

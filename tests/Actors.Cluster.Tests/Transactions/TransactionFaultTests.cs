@@ -22,7 +22,8 @@ public sealed class TransactionFaultTests(ITestOutputHelper output) : IDisposabl
         using var network = Network.Create(Network.OfThisProcess, count: 3);
         using var stop = new CancellationTokenSource();
         var program = typeof(ListsProgram).Assembly.Location;
-        _nodes = [.. Enumerable.Range(1, 3).Select(node => new ShopNode(node, network, program, _folder.Path, "", "lists", $"--groups={groups}"))];
+        string[] arguments = ["lists", $"--groups={groups}"];
+        _nodes = [.. Enumerable.Range(1, 3).Select(node => new ShopNode(node, network, program, _folder.Path, settings: "", arguments))];
         var supervision = Task.WhenAll(_nodes.Select(node => node.SuperviseAsync(stop.Token)));
         try
         {

@@ -19,8 +19,14 @@ public sealed partial class HostArchitectureTests
         ["Platform"] = [],
         ["NamedTypes"] = ["CodeChecks"],
         ["CodeChecks"] = ["Entities", "NamedTypes"],
-        ["Journal"] = ["NamedTypes", "Entities/Store", "Failover", "Import", "Indexes/Store", "Leases", "PersistentActors", "Projections"],
-        ["Entities/Store"] = ["Indexes/Store", "Journal"],
+        ["Journal"] =
+        [
+            "NamedTypes", "Entities/Store", "Failover", "Import", "Indexes/Store", "Leases", "PersistentActors", "Projections",
+            "Transactions/Store",
+        ],
+        ["Entities/Store"] = ["Indexes/Store", "Journal", "Transactions/Store"],
+        ["Transactions/Store"] = ["Entities/Store", "Indexes/Store", "Journal"],
+        ["Transactions"] = ["Entities", "Entities/Store", "Indexes", "Indexes/Store", "Journal", "Members", "Transactions/Store"],
         ["Indexes/Store"] = ["Entities/Store", "Journal"],
         ["Indexes"] = ["CodeChecks", "Entities", "Entities/Store", "Indexes/Store", "Journal", "NamedTypes", "Projections"],
         ["Leases"] = ["Journal"],
@@ -32,11 +38,11 @@ public sealed partial class HostArchitectureTests
         ["Entities"] =
         [
             "AkkaRepairs", "CodeChecks", "Entities/Store", "Failover", "Indexes", "Indexes/Store", "Journal", "Members", "NamedTypes",
-            "PersistentActors", "Projections", "Topics",
+            "PersistentActors", "Projections", "Topics", "Transactions", "Transactions/Store",
         ],
         ["Projections"] = ["Entities", "Entities/Store", "Journal", "Members", "Node", "PersistentActors"],
         ["Effects"] = ["Entities", "Entities/Store", "Journal"],
-        ["Erasing"] = ["CodeChecks", "Entities", "Entities/Store", "Indexes", "Journal", "Members", "Projections", "Topics"],
+        ["Erasing"] = ["CodeChecks", "Entities", "Entities/Store", "Indexes", "Journal", "Members", "Projections", "Topics", "Transactions"],
         ["Topics"] = ["Entities", "NamedTypes"],
         ["Contracts"] = ["CodeChecks", "Entities", "Indexes", "NamedTypes", "Topics"],
         ["Backups"] = ["Http"],

@@ -4,7 +4,7 @@ using Akka.Remote.Hosting;
 
 namespace Actors.SimulatedBank;
 
-/// <summary><c>--Shape</c> chooses the host: the web application, a <c>worker</c>, the <c>swarm</c>, its <c>front</c>, or <c>lists</c>.</summary>
+/// <summary><c>--Shape</c> chooses the host: the web, a <c>worker</c>, the <c>swarm</c>, its <c>front</c>, or <c>lists</c>.</summary>
 internal static class BankProgram
 {
     private static Task Main(string[] args) => new ConfigurationBuilder().AddCommandLine(args).Build()["Shape"] switch

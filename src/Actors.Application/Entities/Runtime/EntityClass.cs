@@ -79,7 +79,8 @@ internal sealed class EntityClass
 
     /// <summary>True when its handler has a <see cref="TransactionalAttribute"/>.</summary>
     public bool IsTransactional(object message) => HasTransactions
-        && _transactional.GetOrAdd(message.GetType(), static (type, self) => self.FindContract(type) is { } its && self.IsMarked(its), this);
+        && _transactional.GetOrAdd(
+            message.GetType(), static (type, self) => self.FindContract(type) is { } its && self.IsMarked(its), this);
 
     /// <summary>The message as its handler gets it. The handler of an old type itself wins over the upgrade.</summary>
     /// <exception cref="InvalidOperationException">The class has no such handler, or an upgrade has failed.</exception>
@@ -202,7 +203,8 @@ internal sealed class EntityClass
             var looksLikeHandler = method is { Name: "Handle" or "HandleAsync", IsPublic: true };
             if (looksLikeHandler && method.GetParameters() is [{ ParameterType: var message }] && FindHandler(message) is null)
                 yield return $"{method.Name}({message.Name}) is never called: implement IHandles for it";
-            if (method.IsDefined(typeof(TransactionalAttribute), inherit: false) && !Array.Exists(_contracts, each => IsHandler(each, method)))
+            var hasMark = method.IsDefined(typeof(TransactionalAttribute), inherit: false);
+            if (hasMark && !Array.Exists(_contracts, each => IsHandler(each, method)))
                 yield return $"{method.Name} is no handler, so its [Transactional] does nothing: mark the HandleAsync that calls it";
         }
 

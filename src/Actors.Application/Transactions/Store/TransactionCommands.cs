@@ -15,6 +15,9 @@ internal enum TransactionStep : byte
 
     /// <summary>Checks the drafts of one group, and keeps them as intents.</summary>
     Prepare = 3,
+
+    /// <summary>In the root's group, when no other group has a read: a <see cref="Commit"/> that also stores the decision.</summary>
+    CommitAndDecide = 4,
     EndTerm = 16,
 
     /// <summary>In the root's group: stores the decision and the intents, unless the run is settled.</summary>
@@ -77,6 +80,7 @@ internal sealed class TransactionCommands
         TransactionStep.EndTerm => EndTerm(TermKey.Read(ref body), term: body.Int64()),
         TransactionStep.Commit => Accept(root: null, JournalPart.ReadAll(ref body)),
         TransactionStep.Prepare => Accept(RunRoot.Read(ref body), JournalPart.ReadAll(ref body)),
+        TransactionStep.CommitAndDecide => CommitAndDecide(OpenRun.Read(ref body), JournalPart.ReadAll(ref body)),
         TransactionStep.Decide => Decide(OpenRun.Read(ref body)),
         TransactionStep.Settle => Settle(RunRoot.Read(ref body)),
         TransactionStep.StoreIntents => new StepResult(CommitResult.Stored, _intents.Store(run: body.Int64())),
@@ -152,6 +156,14 @@ internal sealed class TransactionCommands
         }
 
         return null;
+    }
+
+    private StepResult CommitAndDecide(OpenRun decision, List<JournalPart> parts)
+    {
+        var result = Accept(root: null, parts);
+        if (result.IsStored)
+            State.Put(TransactionRows.DecisionKey(decision.Root), decision.Encode());
+        return result;
     }
 
     private StepResult Decide(OpenRun decision)

@@ -33,19 +33,28 @@ internal sealed class TransactionJournal(JournalClient journal)
         drafts.ForEach(part => part.Write(body));
     });
 
-    public Task<StepResult> DecideAsync(OpenRun decision) => TakeAsync(TransactionStep.Decide, decision.Write);
+    /// <param name="parts">All of the root's group.</param>
+    public Task<StepResult> CommitAndDecideAsync(OpenRun decision, List<JournalPart> parts) =>
+        TakeAsync(TransactionStep.CommitAndDecide, body =>
+        {
+            decision.Write(body);
+            parts.ForEach(part => part.Write(body));
+        });
 
-    /// <summary>True when the run is decided. Otherwise it never will be, and nothing that names the root's version can be stored.</summary>
+    public Task<StepResult> DecideAsync(OpenRun decision) => TakeAsync(TransactionStep.Decide, decision.Write, joinsCommits: true);
+
+    /// <summary>True when the run is decided. Otherwise no commit at the root's version can be stored any more.</summary>
     public async Task<bool> SettleAsync(RunRoot root) =>
         (await TakeAsync(TransactionStep.Settle, root.Write).ConfigureAwait(false)).IsStored;
 
     /// <inheritdoc cref="Intents.Store"/>
-    public async Task<long> StoreIntentsAsync(long run) =>
-        (await TakeAsync(TransactionStep.StoreIntents, body => body.Int64(run)).ConfigureAwait(false)).Value;
+    public async Task<long> StoreIntentsAsync(long run, bool joinsCommits = false) =>
+        (await TakeAsync(TransactionStep.StoreIntents, body => body.Int64(run), joinsCommits).ConfigureAwait(false)).Value;
 
     public Task DropIntentsAsync(long run) => TakeAsync(TransactionStep.DropIntents, body => body.Int64(run));
 
-    public Task ForgetDecisionAsync(RunRoot root) => TakeAsync(TransactionStep.ForgetDecision, root.Write);
+    public Task ForgetDecisionAsync(RunRoot root, bool joinsCommits = false) =>
+        TakeAsync(TransactionStep.ForgetDecision, root.Write, joinsCommits);
 
     /// <summary>The first entity that no longer has its version; usually null.</summary>
     public async Task<JournalPart?> FindOutdatedAsync(IEnumerable<JournalPart> reads)
@@ -75,11 +84,12 @@ internal sealed class TransactionJournal(JournalClient journal)
         return query;
     }
 
-    private async Task<StepResult> TakeAsync(TransactionStep step, Action<ByteWriter> write)
+    /// <param name="joinsCommits">True shares their log entries. A full disk then refuses the step, and the sweeper takes it.</param>
+    private async Task<StepResult> TakeAsync(TransactionStep step, Action<ByteWriter> write, bool joinsCommits = false)
     {
         const int LengthAt = 2;
-        var addsData = step < TransactionStep.EndTerm;
-        var command = new ByteWriter(addsData ? 1_024 : 128);
+        var addsData = joinsCommits || step < TransactionStep.EndTerm;
+        var command = new ByteWriter(step < TransactionStep.EndTerm ? 1_024 : 128);
         command.Byte((byte)(addsData ? JournalRequest.CommitTransactions : JournalRequest.SettleTransactions));
         command.Byte((byte)step);
         command.Int32(0);

@@ -15,21 +15,21 @@ public sealed class Account
     public void Apply(Booked booked) => Cents += booked.Cents;
 }
 
-/// <summary>The first attempt is optimistic. After a conflict, it locks both streams in the order of their ids.</summary>
+/// <summary>It locks both streams in the order of their ids. Optimistic attempts would end in deadlocks on few accounts.</summary>
 internal sealed class MartenAccounts(IDocumentStore store) : IAccounts
 {
     public async Task TransferAsync(string from, string to, bool readsPrice)
     {
-        for (var locks = false; ; locks = true)
+        while (true)
         {
             try
             {
-                await AttemptAsync(from, to, readsPrice, locks);
+                await AttemptAsync(from, to, readsPrice);
                 return;
             }
             catch (Exception e) when (e is ConcurrencyException or ExistingStreamIdCollisionException or StreamLockedException)
             {
-                // Another transfer was first.
+                // Another transfer has begun the stream, which had no row to lock.
             }
         }
     }
@@ -40,13 +40,13 @@ internal sealed class MartenAccounts(IDocumentStore store) : IAccounts
         return (await session.LoadAsync<Account>(id))?.Cents ?? 0;
     }
 
-    private async Task AttemptAsync(string from, string to, bool readsPrice, bool locks)
+    private async Task AttemptAsync(string from, string to, bool readsPrice)
     {
         await using var session = store.LightweightSession();
         var cents = 1 + (readsPrice ? (await session.LoadAsync<Account>("prices"))?.Cents ?? 0 : 0);
         foreach (var id in new[] { from, to }.Order(StringComparer.Ordinal))
         {
-            var stream = await (locks ? session.Events.FetchForExclusiveWriting<Account>(id) : session.Events.FetchForWriting<Account>(id));
+            var stream = await session.Events.FetchForExclusiveWriting<Account>(id);
             stream.AppendOne(new Booked(id == to ? cents : -cents));
         }
 

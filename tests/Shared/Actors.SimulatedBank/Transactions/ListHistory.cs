@@ -46,7 +46,7 @@ public sealed class ListHistory
         foreach (var sight in counted.SelectMany(request => request.Sights ?? []))
             RequirePrefix(sight, lists.GetValueOrDefault(sight.List, []));
         foreach (var audit in counted.Where(request => request is { Root.List: "auditor", Sights: not null }))
-            Require(audit.Sights!.Sum(sight => sight.Cents) == 0, Serializable, () => $"a reader of all balances sees another total: {audit}");
+            Require(audit.Sights!.Sum(sight => sight.Cents) == 0, Serializable, () => $"the balances have another total: {audit}");
         RequireOneOrder(counted, lists);
         Require(all.SequenceEqual(lists[Lists.Copies].Order()), Atomic, () => "the messages differ from the events");
     }

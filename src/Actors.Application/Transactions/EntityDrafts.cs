@@ -31,9 +31,8 @@ internal sealed class EntityDrafts(StoredEntity entity)
     public EntityInstance Instance { get; } =
         new(entity.Self.Path.ToSerializationFormatWithAddress(entity.Host.System.Provider.DefaultAddress), entity.Self);
 
-    public TransactionPart AsRead() => new(
-        new JournalPart(entity.Address.PersistenceId, entity.Head.Version, Draft: null), entity.Address.Group, Instance,
-        Turn: 0, IsHeld: false);
+    public TransactionPart AsRead() =>
+        new(new JournalPart(entity.Address.PersistenceId, entity.Head.Version, Draft: null), Instance, Turn: 0, IsHeld: false);
 
     /// <summary>After a failure, the entity needs a load.</summary>
     /// <inheritdoc cref="StoredEntity.TryCommitAsync" path="/exception"/>

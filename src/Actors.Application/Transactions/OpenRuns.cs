@@ -11,18 +11,7 @@ internal static class OpenRuns
 {
     extension(JournalGroups groups)
     {
-        /// <exception cref="OperationFailedException">The group is of another journal.</exception>
-        public TransactionJournal TransactionsOf(string group) =>
-            groups.Unchecked.FirstOrDefault(client => client.Group.Id.Value == group)?.Transactions
-            ?? throw new OperationFailedException(Outcome.Failed, $"a transaction cannot reach the other journal '{group}': use Send");
-
-        /// <summary>Only for a run that can no longer be decided. It never throws.</summary>
-        public async Task DropIntentsAsync(long run, IEnumerable<string> names)
-        {
-            var drops = groups.Unchecked.IntersectBy(names, client => client.Group.Id.Value)
-                .Select(each => each.Transactions.DropIntentsAsync(run));
-            await Task.WhenAll(drops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        public TransactionJournal TransactionsOf(string persistenceId) => groups.Unchecked[groups.IndexOf(persistenceId)].Transactions;
 
         /// <summary>The start of an entity, when no earlier instance and no run can change it any more.</summary>
         /// <param name="terms">Called only if the shard has a term.</param>
@@ -73,15 +62,15 @@ internal static class OpenRuns
 
         private async Task ResolveAsync(TransactionJournal journal, RunRoot root)
         {
-            var isDecided = await groups.TransactionsOf(root.Group).SettleAsync(root).ConfigureAwait(false);
+            var isDecided = await groups.TransactionsOf(root.PersistenceId).SettleAsync(root).ConfigureAwait(false);
             await (isDecided ? journal.StoreIntentsAsync(root.Run) : journal.DropIntentsAsync(root.Run)).ConfigureAwait(false);
         }
 
         private async Task FinishAsync(OpenRun decision)
         {
-            var stores = decision.Names.Select(group => groups.TransactionsOf(group).StoreIntentsAsync(decision.Root.Run));
+            var stores = decision.Ids.Select(id => groups.TransactionsOf(id).StoreIntentsAsync(decision.Root.Run));
             await Task.WhenAll(stores).ConfigureAwait(false);
-            await groups.TransactionsOf(decision.Root.Group).ForgetDecisionAsync(decision.Root).ConfigureAwait(false);
+            await groups.TransactionsOf(decision.Root.PersistenceId).ForgetDecisionAsync(decision.Root).ConfigureAwait(false);
         }
     }
 }

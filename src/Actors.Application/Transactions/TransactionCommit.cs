@@ -10,7 +10,9 @@ namespace Actors.Transactions;
 /// <param name="parts">The root's is among them.</param>
 internal sealed class TransactionCommit(JournalGroups groups, RunRoot root, List<TransactionPart> parts)
 {
-    private Dictionary<string, long>? _versions;
+    private readonly int _rootGroup = groups.IndexOf(root.PersistenceId);
+    private readonly TransactionJournal _rootJournal = groups.TransactionsOf(root.PersistenceId);
+    private Dictionary<int, long>? _versions;
 
     /// <summary>True when only the journal knows the versions of the entities with drafts.</summary>
     private bool _isInDoubt;
@@ -24,36 +26,42 @@ internal sealed class TransactionCommit(JournalGroups groups, RunRoot root, List
     /// <summary>The first entity that no longer has the version of its part; usually null.</summary>
     public static async Task<TransactionPart?> FindOutdatedAsync(JournalGroups groups, IEnumerable<TransactionPart> reads)
     {
-        var found = await Task.WhenAll(reads.GroupBy(part => part.Group).Select(async same =>
+        var found = await Task.WhenAll(reads.GroupBy(part => groups.IndexOf(part.Id)).Select(async same =>
         {
-            var outdated = await groups.TransactionsOf(same.Key).FindOutdatedAsync(same.Select(part => part.Stored)).ConfigureAwait(false);
+            var journal = groups.Unchecked[same.Key].Transactions;
+            var outdated = await journal.FindOutdatedAsync(same.Select(part => part.Stored)).ConfigureAwait(false);
             return outdated is null ? null : same.First(part => part.Stored == outdated);
         })).ConfigureAwait(false);
         return Array.Find(found, part => part is not null);
     }
 
     /// <exception cref="OperationFailedException">Nothing is stored, or with the outcome Unknown, perhaps all.</exception>
-    public Task RunAsync() => parts.TrueForAll(part => part.Group == root.Group) ? CommitInOneGroupAsync() : CommitInSeveralGroupsAsync();
+    public Task RunAsync() => parts.TrueForAll(IsInRootGroup) ? CommitInOneGroupAsync() : CommitInSeveralGroupsAsync();
 
     /// <summary>How a part ends, also after a failure.</summary>
     public TransactionSignal SignalFor(TransactionPart part)
     {
         if (_versions is not null && part.HasDraft)
-            return new TransactionSignal(SignalKind.Stored, root.Run) { Turn = part.Turn, Version = _versions[part.Group] };
+            return new TransactionSignal(SignalKind.Stored, root.Run) { Turn = part.Turn, Version = _versions[GroupOf(part)] };
         var needsJournal = _versions is null && _isInDoubt && part.HasDraft;
         return new TransactionSignal(needsJournal ? SignalKind.GiveUp : SignalKind.Aborted, root.Run);
     }
 
+    private static async Task TryAsync(Task step) => await step.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private int GroupOf(TransactionPart part) => groups.IndexOf(part.Id);
+
+    private bool IsInRootGroup(TransactionPart part) => GroupOf(part) == _rootGroup;
+
     private async Task CommitInOneGroupAsync()
     {
-        var journal = groups.TransactionsOf(root.Group);
         try
         {
             _isInDoubt = true;
-            var result = await journal.CommitAsync(parts.ConvertAll(part => part.Stored)).ConfigureAwait(false);
+            var result = await _rootJournal.CommitAsync(parts.ConvertAll(part => part.Stored)).ConfigureAwait(false);
             _isInDoubt = false;
             if (IsAccepted(result, parts))
-                _versions = new() { [root.Group] = result.Value };
+                _versions = new() { [_rootGroup] = result.Value };
         }
         catch (OperationFailedException e) when (e.NotApplied)
         {
@@ -65,10 +73,10 @@ internal sealed class TransactionCommit(JournalGroups groups, RunRoot root, List
     // Without reads in other groups, the root's group needs no intents: its one entry is the moment at which all versions hold.
     private async Task CommitInSeveralGroupsAsync()
     {
-        var decidesAtOnce = parts.TrueForAll(part => part.HasDraft || part.Group == root.Group);
-        var writers = parts.Where(part => part.HasDraft && !(decidesAtOnce && part.Group == root.Group))
-            .GroupBy(part => part.Group).ToDictionary(same => same.Key, same => same.ToList());
-        var decision = new OpenRun(root, [.. writers.Keys.Where(group => group != root.Group)]);
+        var decidesAtOnce = parts.TrueForAll(part => part.HasDraft || IsInRootGroup(part));
+        var writers = parts.Where(part => part.HasDraft && !(decidesAtOnce && IsInRootGroup(part)))
+            .GroupBy(GroupOf).Select(same => same.ToList()).ToList();
+        var decision = new OpenRun(root, [.. writers.Where(same => !IsInRootGroup(same[0])).Select(same => same[0].Id)]);
         _isInDoubt = true;
         var mayBeDecided = false;
         try
@@ -86,17 +94,16 @@ internal sealed class TransactionCommit(JournalGroups groups, RunRoot root, List
         {
             // The entities and the sweeper drop what this leaves.
             if (!mayBeDecided)
-                _ = groups.DropIntentsAsync(root.Run, writers.Keys);
+                writers.ForEach(same => _ = TryAsync(groups.TransactionsOf(same[0].Id).DropIntentsAsync(root.Run)));
         }
     }
 
     private async Task<StepResult> DecideAsync(OpenRun decision, bool hasNoIntents)
     {
-        var journal = groups.TransactionsOf(root.Group);
-        var own = parts.FindAll(part => part.Group == root.Group);
+        var own = parts.FindAll(IsInRootGroup);
         var deciding = hasNoIntents
-            ? journal.CommitAndDecideAsync(decision, own.ConvertAll(part => part.Stored))
-            : journal.DecideAsync(decision);
+            ? _rootJournal.CommitAndDecideAsync(decision, own.ConvertAll(part => part.Stored))
+            : _rootJournal.DecideAsync(decision);
         var result = await deciding.ConfigureAwait(false);
         if (!result.IsStored)
             NoteRefusal(result, own);
@@ -107,10 +114,10 @@ internal sealed class TransactionCommit(JournalGroups groups, RunRoot root, List
     {
         try
         {
-            var stores = decision.Names.Select(group => groups.TransactionsOf(group).StoreIntentsAsync(root.Run, joinsCommits: true));
+            var stores = decision.Ids.Select(id => groups.TransactionsOf(id).StoreIntentsAsync(root.Run, joinsCommits: true));
             var versions = await Task.WhenAll(stores).ConfigureAwait(false);
-            _versions = new(decision.Names.Zip(versions, KeyValuePair.Create)) { [root.Group] = rootVersion };
-            _ = TryForgetAsync();
+            _versions = new(decision.Ids.Select(groups.IndexOf).Zip(versions, KeyValuePair.Create)) { [_rootGroup] = rootVersion };
+            _ = TryAsync(_rootJournal.ForgetDecisionAsync(root, joinsCommits: true));
         }
         catch (OperationFailedException e)
         {
@@ -118,14 +125,11 @@ internal sealed class TransactionCommit(JournalGroups groups, RunRoot root, List
         }
     }
 
-    private async Task TryForgetAsync() => await groups.TransactionsOf(root.Group).ForgetDecisionAsync(root, joinsCommits: true)
-        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-    private async Task<bool> TryPrepareAsync(Dictionary<string, List<TransactionPart>> writers)
+    private async Task<bool> TryPrepareAsync(List<List<TransactionPart>> writers)
     {
-        var results = await Task.WhenAll(writers.Select(each =>
-            groups.TransactionsOf(each.Key).PrepareAsync(root, each.Value.ConvertAll(part => part.Stored)))).ConfigureAwait(false);
-        return results.Zip(writers.Values).All(each => IsAccepted(each.First, each.Second));
+        var results = await Task.WhenAll(writers.Select(same =>
+            groups.TransactionsOf(same[0].Id).PrepareAsync(root, same.ConvertAll(part => part.Stored)))).ConfigureAwait(false);
+        return results.Zip(writers).All(each => IsAccepted(each.First, each.Second));
     }
 
     // This must follow the intents. Otherwise two runs could each read what the other one changes.

@@ -92,14 +92,16 @@ internal sealed record TransactionAsk(RunInfo Run, long Turn, IReadOnlyDictionar
 /// <summary>What an answer tells of one entity that has taken part.</summary>
 /// <param name="Turn">The one that has made the draft; 0 without a draft.</param>
 /// <param name="IsHeld">True when the entity waits for the end of the run.</param>
-internal sealed record TransactionPart(JournalPart Stored, string Group, EntityInstance Instance, long Turn, bool IsHeld)
+internal sealed record TransactionPart(JournalPart Stored, EntityInstance Instance, long Turn, bool IsHeld)
 {
+    public string Id => Stored.PersistenceId;
+
     public bool HasDraft => Stored.Draft is not null;
 
     public static TransactionPart Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ByteReader(bytes);
-        return new TransactionPart(JournalPart.Read(ref reader), reader.Text(), new(reader.Text()), reader.Int64(), reader.Bool());
+        return new TransactionPart(JournalPart.Read(ref reader), new(reader.Text()), reader.Int64(), reader.Bool());
     }
 
     public TransactionPart AsRead() => HasDraft ? this with { Stored = Stored with { Draft = null }, Turn = 0 } : this;
@@ -108,7 +110,6 @@ internal sealed record TransactionPart(JournalPart Stored, string Group, EntityI
     {
         var bytes = new ByteWriter(256 + (Stored.Draft?.Commit.Bytes.Length ?? 0));
         Stored.Write(bytes);
-        bytes.Text(Group);
         bytes.Text(Instance.Path);
         bytes.Int64(Turn);
         bytes.Bool(IsHeld);

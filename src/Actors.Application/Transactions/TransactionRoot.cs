@@ -74,7 +74,7 @@ internal sealed class TransactionRoot(StoredEntity entity, EntityDrafts drafts, 
             throw;
         }
 
-        var root = new RunRoot(scope.Run.Id, own.Group, own.Stored.PersistenceId, own.Stored.Version);
+        var root = new RunRoot(scope.Run.Id, own.Id, own.Stored.Version);
         var commit = new TransactionCommit(entity.Groups, root, [own, .. scope.Parts]);
         try
         {

@@ -93,6 +93,7 @@ public sealed partial class SnippetTests
     [InlineData("docs/develop/simulator.md", "Actors.Simulator Actors.TestKit Xunit")]
     [InlineData(
         "docs/develop/state-machines.md", "Actors.Replication.Operations Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Xunit")]
+    [InlineData("docs/develop/transactions.md")]
     [InlineData("docs/operate/changing-protocols.md", "Actors.Clustering")]
     [InlineData("docs/operate/failover.md")]
     [InlineData("docs/operate/operations.md", "Actors.Clustering")]

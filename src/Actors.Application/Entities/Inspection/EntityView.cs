@@ -180,7 +180,7 @@ internal sealed class EntityView(
     private async Task<string?> FindHolderAsync(EntityAddress entity, string shard, Address? home, Leftovers leftovers)
     {
         if (leftovers.Intent is { } run)
-            return $"a transaction of '{run.PersistenceId}', which group {run.Group} decides";
+            return $"a transaction of '{run.PersistenceId}', which is being stored";
         if (home is null)
             return null;
         var sharding = (await RegionAsync(entity.Type).ConfigureAwait(false)).Path.Parent.Elements;

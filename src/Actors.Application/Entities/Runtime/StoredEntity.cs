@@ -367,7 +367,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
         Journal = journal.Entities;
 
         if (_unsettledVersion is { } version)
-            await journal.Transactions.SettleAsync(new RunRoot(Run: 0, Address.Group, persistenceId, version)).ConfigureAwait(false);
+            await journal.Transactions.SettleAsync(new RunRoot(Run: 0, persistenceId, version)).ConfigureAwait(false);
         _unsettledVersion = null;
         var start = await ReadStartAsync().ConfigureAwait(false);
         hosted.RequireOwnerOf(persistenceId, start);

@@ -64,7 +64,7 @@ internal sealed class Intents(ApplyContext context, EntityCommits commits)
         if (context.State.Get(key) is not { } row)
             return [];
         context.State.Delete(key);
-        return [.. OpenRun.Decode(row).Names.Select(Remove)];
+        return [.. OpenRun.Decode(row).Ids.Select(Remove)];
     }
 
     private (Intent Intent, EntityCommit Commit) Remove(string id)

@@ -54,22 +54,21 @@ internal sealed record JournalPart(string PersistenceId, long Version, Draft? Dr
 
 /// <summary>One run of a transaction, and the entity whose group decides it.</summary>
 /// <param name="Version">That of the entity during the run.</param>
-internal sealed record RunRoot(long Run, string Group, string PersistenceId, long Version)
+internal sealed record RunRoot(long Run, string PersistenceId, long Version)
 {
-    public static RunRoot Read(ref ByteReader reader) => new(reader.Int64(), reader.Text(), reader.Text(), reader.Int64());
+    public static RunRoot Read(ref ByteReader reader) => new(reader.Int64(), reader.Text(), reader.Int64());
 
     public void Write(ByteWriter writer)
     {
         writer.Int64(Run);
-        writer.Text(Group);
         writer.Text(PersistenceId);
         writer.Int64(Version);
     }
 }
 
 /// <summary>A run that is decided, or that has intents in one group.</summary>
-/// <param name="Names">For a decision, the other groups with intents. Otherwise the persistence ids of the intents.</param>
-internal sealed record OpenRun(RunRoot Root, string[] Names)
+/// <param name="Ids">The persistence ids of the intents. A decision has one for each other group, whose name a restore may change.</param>
+internal sealed record OpenRun(RunRoot Root, string[] Ids)
 {
     public static OpenRun Read(ref ByteReader reader) =>
         new(RunRoot.Read(ref reader), ByteReader.Array(ref reader, sizeof(int), (ref each) => each.Text()));
@@ -83,8 +82,8 @@ internal sealed record OpenRun(RunRoot Root, string[] Names)
     public void Write(ByteWriter writer)
     {
         Root.Write(writer);
-        writer.Int32(Names.Length);
-        Array.ForEach(Names, writer.Text);
+        writer.Int32(Ids.Length);
+        Array.ForEach(Ids, writer.Text);
     }
 
     public byte[] Encode()

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using System.Runtime.Serialization;
@@ -28,12 +29,11 @@ internal sealed class TransactionScope(RunInfo run, IReadOnlyDictionary<long, lo
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, TransactionPart> _parts = [];
+    private readonly ConcurrentQueue<FailedAsk> _failedAsks = [];
     private CancellationTokenSource? _interruption;
     private Task _lastAsk = Task.CompletedTask;
     private Task? _call;
-    private ExceptionDispatchInfo? _unawaited;
     private bool _mustYield;
-    private volatile bool _hasReturned;
     private volatile bool _hasEnded;
 
     public RunInfo Run => run;
@@ -50,35 +50,51 @@ internal sealed class TransactionScope(RunInfo run, IReadOnlyDictionary<long, lo
 
     /// <param name="send">Sends the ask, and repeats it.</param>
     /// <param name="failureOf">Gets an answer that is no reply.</param>
-    public async Task<TReply> AskAsync<TReply>(
-        Func<TransactionAsk, Task<EntityAnswer>> send, Func<EntityAnswer, Exception> failureOf, Func<EntityAnswer, TReply> read)
+    /// <param name="cancellation">It stops only an ask that is not sent yet, because the entity may have a draft of any other.</param>
+    public Task<TReply> AskAsync<TReply>(
+        Func<TransactionAsk, Task<EntityAnswer>> send, Func<EntityAnswer, Exception> failureOf, Func<EntityAnswer, TReply> read,
+        CancellationToken cancellation)
     {
+        var reply = new TaskCompletionSource<TReply>();
         var done = new TaskCompletionSource();
-        try
+        _ = RunAsync(earlier: Interlocked.Exchange(ref _lastAsk, done.Task));
+        return reply.Task;
+
+        async Task RunAsync(Task earlier)
         {
-            await Interlocked.Exchange(ref _lastAsk, done.Task).ConfigureAwait(false);
-            var answer = await ExchangeAsync(send).ConfigureAwait(false);
-            Take(answer, failureOf);
-            return answer.Kind is AnswerKind.Replied ? read(answer) : throw failureOf(answer);
+            await earlier.ConfigureAwait(false);
+            try
+            {
+                cancellation.ThrowIfCancellationRequested();
+                var answer = await ExchangeAsync(send).ConfigureAwait(false);
+                Take(answer, failureOf);
+                var value = answer.Kind is AnswerKind.Replied ? read(answer) : throw failureOf(answer);
+                done.SetResult();
+                reply.SetResult(value);
+            }
+            catch (Exception e)
+            {
+                _failedAsks.Enqueue(new FailedAsk(e));
+                done.SetResult();
+                reply.SetException(e);
+            }
         }
-        catch (Exception e) when (_hasReturned)
-        {
-            _unawaited ??= ExceptionDispatchInfo.Capture(e);
-            throw;
-        }
-        finally
-        {
-            done.SetResult();
-        }
+    }
+
+    /// <summary>The task of an ask that cannot be sent.</summary>
+    public Task<TReply> FailAsync<TReply>(Exception failure)
+    {
+        _failedAsks.Enqueue(new FailedAsk(failure));
+        return Task.FromException<TReply>(failure);
     }
 
     /// <summary>Call it when the handler has returned. It throws the failure of an ask that nobody has awaited.</summary>
     public async ValueTask WaitForAsksAsync()
     {
-        _hasReturned = true;
         while (Volatile.Read(ref _lastAsk) is { IsCompleted: false } last)
             await last.ConfigureAwait(false);
-        _unawaited?.Throw();
+        if (_failedAsks.FirstOrDefault(ask => !ask.WasAwaited) is { } lost)
+            ExceptionDispatchInfo.Throw(lost.Failure);
     }
 
     /// <summary>An older run waits for this one. A handler that asks nothing more may finish, because it waits for nobody.</summary>
@@ -129,7 +145,7 @@ internal sealed class TransactionScope(RunInfo run, IReadOnlyDictionary<long, lo
     // The entity may have a draft of the ask, so no handler can go on without it.
     private static Exception UnansweredFailure(Exception? cause) => cause as SerializationException as Exception
         ?? new OperationFailedException(
-            Outcome.Unavailable, $"nothing of the transaction is stored: {cause?.Message ?? "an ask was cancelled"}");
+            Outcome.Unavailable, $"nothing of the transaction is stored: {cause?.Message}");
 
     private async Task ReleaseLateAsync(Task<EntityAnswer> call)
     {
@@ -162,11 +178,13 @@ internal sealed class TransactionScope(RunInfo run, IReadOnlyDictionary<long, lo
     // A read, or a turn that was left out, keeps the earlier draft.
     private void Add(TransactionPart part)
     {
-        var id = part.Stored.PersistenceId;
+        var id = part.Id;
         var known = _parts.GetValueOrDefault(id);
         if (known is not null && known.Stored.Version != part.Stored.Version)
             EndIn(Transactions.Conflict.Outdated);
-        _parts[id] = known is { HasDraft: true } && !part.HasDraft && !_hasEnded ? known : part;
+        var keepsDraft = known is { HasDraft: true } && !part.HasDraft;
+        if (!keepsDraft || _hasEnded)
+            _parts[id] = part;
     }
 
     private Dictionary<long, long> KeptTurns()
@@ -199,5 +217,15 @@ internal sealed class TransactionScope(RunInfo run, IReadOnlyDictionary<long, lo
     {
         if (_hasEnded)
             throw Failure ?? new InvalidOperationException("the transaction has ended, so this ask is not sent: await each task");
+    }
+
+    /// <summary>A task does not tell whether its exception was observed. But an <c>await</c> adds to the stack trace.</summary>
+    private sealed class FailedAsk(Exception failure)
+    {
+        private readonly string? _trace = failure.StackTrace;
+
+        public Exception Failure => failure;
+
+        public bool WasAwaited => failure.StackTrace != _trace;
     }
 }

@@ -60,11 +60,20 @@ internal sealed class Dealer(Knobs knobs, IServiceProvider services)
             case ["unawaited", var id, var steps]:
                 _ = Books[id].Ask(Inner(steps));
                 break;
+            case ["any", var id, var steps]:
+                await Task.WhenAny(Books[id].Ask(Inner(steps)));
+                break;
+            case ["parallel", var ids, var steps]:
+                await Parallel.ForEachAsync(ids.Split('+'), async (id, stop) => await Books[id].Ask(Inner(steps), stop));
+                break;
             case ["mail", var id, var mail]:
                 await HandlerServices.GetRequiredService<Entities<IndexedCustomer>>()[id].Ask(new Indexes.Customer(mail));
                 break;
             case ["ordinary"]:
                 await HandlerServices.GetRequiredService<Entities<OrdinaryNotebook>>()["old"].Ask(new Script("record x"));
+                break;
+            case ["self"]:
+                _ = HandlerServices.GetRequiredService<Entities<Dealer>>()[Id].Ask(new Script());
                 break;
             case ["publish"]:
                 await HandlerServices.GetRequiredService<Topic<DealNews>>().PublishAsync(new DealNews("x"));

@@ -24,6 +24,7 @@ public sealed class TransactionMistakeTests : DealTest
 
     [Theory]
     [InlineData("ordinary", "cannot take part in a transaction")]
+    [InlineData("self", "a cycle of asks")]
     [InlineData("publish", "emit an effect")]
     [InlineData("ask b ask c ask b record x", "Notebook 'b'")]
     public async Task What_cannot_be_undone_or_waits_for_itself_fails_with_its_cause(string step, string cause)
@@ -34,6 +35,21 @@ public sealed class TransactionMistakeTests : DealTest
 
         Assert.Contains(cause, failure.Message);
         Assert.Equal(" |  | ", await LinesAsync("a", "b"));
+    }
+
+    [Theory]
+    [InlineData("unawaited b reject; ask a record 1")]
+    [InlineData("any b reject; ask a record 1")]
+    [InlineData("try c reject; unawaited b reject; ask a record 1")]
+    [InlineData("ask a record 1; parallel b+c+d take 20, reject")]
+    public async Task A_refusal_that_no_handler_has_caught_reaches_the_caller(string steps)
+    {
+        await StartAsync(groups: 1);
+
+        var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => DealAsync(steps));
+
+        Assert.Equal(Outcome.Failed, refusal.Outcome);
+        Assert.Equal(" | ", await LinesAsync("a"));
     }
 
     [Fact]

@@ -128,7 +128,7 @@ internal sealed class RegionClient(
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            return Task.FromException<TReply>(e);
+            return EntityTurn.OfThisFlow?.Origin?.Transaction?.FailAsync<TReply>(e) ?? Task.FromException<TReply>(e);
         }
     }
 
@@ -207,7 +207,7 @@ internal sealed class RegionClient(
             throw TransactionCall.NoEntity(target);
         request = UnionType.UnwrapRequired(request);
         var first = FirstAttempt(id, request, mode, origin);
-        return origin.Transaction!.AskAsync(Send, answer => TransactionCall.FailureOf(answer, origin, target, request), Read);
+        return origin.Transaction!.AskAsync(Send, answer => TransactionCall.FailureOf(answer, origin, target, request), Read, cancellation);
 
         Task<EntityAnswer> Send(TransactionAsk ask)
         {
@@ -220,7 +220,7 @@ internal sealed class RegionClient(
             };
             first.Transaction = ask;
             first.TraceParent = call.TraceParent;
-            return call.RunAsync(timeout, cancellation);
+            return call.RunAsync(timeout, CancellationToken.None);
         }
 
         TReply Read(EntityAnswer answer) => answer.StoredBy is { } receipt && !origin.Tokens.TryUse(receipt, first, target)

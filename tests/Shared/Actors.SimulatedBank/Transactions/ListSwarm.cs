@@ -20,6 +20,7 @@ public sealed class ListSwarm
     private readonly VisitDraws _draws;
     private readonly ListHistory _history = new();
     private readonly bool _isCalm;
+    private TaskCompletionSource<SimulatedNode>? _committing;
 
     private ListSwarm(SimulatedCluster cluster)
     {
@@ -33,8 +34,10 @@ public sealed class ListSwarm
         cluster.FaultKinds = [.. cluster.FaultKinds, FaultKind.Partition, FaultKind.DiskStall, FaultKind.BlockedPool];
         cluster.ConfigureServices = services =>
         {
-            var declared = services.Select(service => service.ImplementationInstance).OfType<ActorsBuilder>().Single();
-            declared.ConfigureAkka(akka => akka.AddHocon(groups, HoconAddMode.Prepend));
+            var instances = services.Select(service => service.ImplementationInstance).ToList();
+            var node = instances.OfType<SimulatedNode>().Single();
+            instances.OfType<ActorsBuilder>().Single().ConfigureAkka(akka => akka.AddHocon(groups, HoconAddMode.Prepend));
+            services.AddSingleton<Action>(() => _committing?.TrySetResult(node));
             services.AddSingleton(_witness).AddSingleton<ILoggerProvider, InvariantWatch>();
         };
     }
@@ -62,15 +65,30 @@ public sealed class ListSwarm
 
     private async Task LoadAsync()
     {
-        await _cluster.StartAsync(faults: _isCalm ? 0 : _random.Next(2, 5));
+        await _cluster.StartAsync(faults: _isCalm ? 0 : _random.Next(0, 3));
+        var strikes = _isCalm ? Task.CompletedTask : StrikeCommitsAsync();
         List<Task> calls = [];
-        for (; _cluster.HasFaults || calls.Count < 60; await Task.Delay(_random.Next(800)))
+        for (; _cluster.HasFaults || !strikes.IsCompleted || calls.Count < 60; await Task.Delay(_random.Next(800)))
         {
             for (var burst = _random.Next(1, 7); burst > 0; burst--)
                 calls.Add(CallAsync(_cluster.Nodes[_random.Next(_cluster.Nodes.Count)]));
         }
 
-        await Task.WhenAll(calls);
+        await Task.WhenAll([strikes, .. calls]);
+    }
+
+    // A drawn fault seldom falls between the steps of one commit.
+    private async Task StrikeCommitsAsync()
+    {
+        for (var strikes = 0; strikes < 2; strikes++)
+        {
+            await Task.Delay(_random.Next(1_000, 4_000));
+            _committing = new TaskCompletionSource<SimulatedNode>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var root = await _committing.Task.WaitAsync(TimeSpan.FromMinutes(2));
+            await Task.Delay(_random.Next(25));
+            var kind = _random.GetItems([FaultKind.Crash, FaultKind.Pause, FaultKind.Isolate], 1)[0];
+            await _cluster.InjectAsync(kind, TimeSpan.FromMilliseconds(_random.Next(2_000, 6_000)), root);
+        }
     }
 
     private async Task CallAsync(SimulatedNode node)

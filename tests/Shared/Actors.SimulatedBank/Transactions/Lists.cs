@@ -50,7 +50,7 @@ public sealed class MutableNumbers
 }
 
 /// <summary>Finds a list by its name. Those that begin with <c>m</c> have a mutable state.</summary>
-public sealed class Lists(Entities<FixedList> fixedLists, Entities<MutableList> mutableLists)
+public sealed class Lists(Entities<FixedList> fixedLists, Entities<MutableList> mutableLists, Action? beforeCommit = null)
 {
     /// <summary>This list gets a message for each number of the others.</summary>
     public const string Copies = "copies";
@@ -59,6 +59,8 @@ public sealed class Lists(Entities<FixedList> fixedLists, Entities<MutableList> 
 
     public static ActorsBuilder AddTo(ActorsBuilder app) =>
         app.AddEntity<FixedList>("fixed-lists", shards: 4).AddEntity<MutableList>("mutable-lists", shards: 3);
+
+    public void NoteCommit() => beforeCommit?.Invoke();
 
     public Task<Sights> RunAsync(Visit root, Manner manner) => manner switch
     {
@@ -86,7 +88,12 @@ public abstract class NumberList<TState>(Lists lists) : Entity<TState>.WithEvent
     protected abstract long Cents { get; }
 
     [Transactional]
-    public Task<Sights> HandleAsync(Transact request) => HandleAsync(request.Root);
+    public async Task<Sights> HandleAsync(Transact request)
+    {
+        var sights = await HandleAsync(request.Root);
+        lists.NoteCommit();
+        return sights;
+    }
 
     public async Task<Sights> HandleAsync(Visit request)
     {

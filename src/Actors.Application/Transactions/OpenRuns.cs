@@ -1,8 +1,6 @@
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.TransactionStore;
-using Actors.Replication;
-using Actors.Replication.Operations;
 
 namespace Actors.Transactions;
 

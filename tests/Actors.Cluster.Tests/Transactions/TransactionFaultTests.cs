@@ -62,7 +62,7 @@ public sealed class TransactionFaultTests(ITestOutputHelper output) : IDisposabl
         }
     }
 
-    private Task RecoverAsync() => Task.WhenAll(
+    private Task<int[][]> RecoverAsync() => Task.WhenAll(
         from node in _nodes
         from list in VisitDraws.Names
         select RealCluster.UntilAsync($"{list} answers at {node}", () => ReadAsync(node, list)));

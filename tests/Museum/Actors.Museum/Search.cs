@@ -8,7 +8,7 @@ namespace Actors.Museum;
 /// <param name="output">Gets a line for each mistake.</param>
 internal sealed class Search(IReadOnlyDictionary<string, long> recorded, long seeds, TextWriter output)
 {
-    private readonly ConcurrentDictionary<(string Protocol, long Seed), Finding> _withoutMistakes = [];
+    private readonly ConcurrentDictionary<(string Protocol, string? Scenario, long Seed), Finding> _withoutMistakes = [];
 
     /// <summary>Shares the mistakes among the runners. Returns the findings in the order of <paramref name="exhibits"/>.</summary>
     public async Task<List<(Exhibit Exhibit, Finding Finding)>> RunAsync(
@@ -29,9 +29,9 @@ internal sealed class Search(IReadOnlyDictionary<string, long> recorded, long se
         var finding = await FindAsync(exhibit, run);
         if (!finding.IsCaught)
             return finding;
-        var key = (exhibit.Protocol, finding.Seed);
+        var key = (exhibit.Protocol, exhibit.Scenario, finding.Seed);
         if (!_withoutMistakes.TryGetValue(key, out var plain))
-            _withoutMistakes[key] = plain = await run(new Job(null, exhibit.Protocol, finding.Seed, finding.Seed));
+            _withoutMistakes[key] = plain = await run(new Job(null, exhibit.Protocol, finding.Seed, finding.Seed, exhibit.Scenario));
         return (plain.Property ?? plain.Problem) is { } broken
             ? finding with { Problem = $"fails without the mistake too: {broken}" }
             : finding;
@@ -41,7 +41,7 @@ internal sealed class Search(IReadOnlyDictionary<string, long> recorded, long se
     {
         if (recorded.TryGetValue(exhibit.Name, out var seed))
         {
-            if (await run(new Job(exhibit.Name, exhibit.Protocol, seed, seed)) is { IsCaught: true } again)
+            if (await run(new Job(exhibit.Name, exhibit.Protocol, seed, seed, exhibit.Scenario)) is { IsCaught: true } again)
                 return again;
             output.WriteLine($"{exhibit.Name}: the recorded seed {seed} no longer finds it; searching the seeds 1 to {seeds}");
         }

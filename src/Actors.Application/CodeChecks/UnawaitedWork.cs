@@ -8,6 +8,9 @@ namespace Actors;
 /// <remarks>The runtime learns of such a task only when it continues. The caller has its reply by then.</remarks>
 internal sealed class UnawaitedWork(CodeWalk walk)
 {
+    private const string LostWrite = "so it would be lost after the reply: implement IHandlesAsync, and await each task";
+    private const string HalfStored = "so the transaction would be stored although that ask fails: await each task";
+
     private static readonly string[] Writes = ["Record", "Send", "Schedule", "Cancel", "Emit", "Erase"];
     private static readonly Type[] Starters = [typeof(Timer), typeof(ThreadPool), typeof(Thread)];
 
@@ -15,8 +18,20 @@ internal sealed class UnawaitedWork(CodeWalk walk)
     public IEnumerable<string> Flaws()
     {
         var written = walk.OwnMethods().Where(method => !CodeWalk.IsGenerated(method) && !CodeWalk.IsGenerated(method.DeclaringType!));
-        return walk.From(written, IsChecked).Select(FindIn).OfType<string>().Distinct();
+        return walk.From(written, IsChecked).Select(method => FindIn(method, FindWrite, LostWrite)).OfType<string>().Distinct();
     }
+
+    /// <summary>As <see cref="Flaws"/>, for the asks of these handlers. A task that nobody awaits would swallow their refusals.</summary>
+    public IEnumerable<string> FlawsOfTransactions(IEnumerable<MethodBase> handlers) =>
+        walk.From(handlers, IsUntrusted).Select(method => FindIn(method, FindAsk, HalfStored) ?? FindLostFlow(method))
+            .OfType<string>().Distinct();
+
+    private static bool IsUntrusted(MethodBase method) => !CodeWalk.Has<TrustedCodeAttribute>(method);
+
+    private static string? FindLostFlow(CompiledMethod compiled) =>
+        compiled.Instructions.Exists(each => each.Callee?.Name is nameof(ExecutionContext.SuppressFlow))
+            ? $"{CodeWalk.NameOf(compiled.Method)} calls SuppressFlow, so its asks would leave the transaction: remove that call"
+            : null;
 
     private static bool IsWrite(MethodBase? method) =>
         method is not null && method.DeclaringType!.Assembly == typeof(DurableEntity).Assembly
@@ -59,18 +74,17 @@ internal sealed class UnawaitedWork(CodeWalk walk)
     /// <summary>Only the class itself can call its protected methods.</summary>
     private bool IsChecked(MethodBase method) => walk.IsOwn(method.DeclaringType) && !CodeWalk.Has<TrustedCodeAttribute>(method);
 
-    private string? FindIn(CompiledMethod compiled)
+    private string? FindIn(CompiledMethod compiled, Func<IEnumerable<MethodBase>, string?> findCall, string cure)
     {
-        const string Cure = "so it would be lost after the reply: implement IHandlesAsync, and await each task";
         var method = compiled.Method;
         var isAsyncVoid = method is MethodInfo { ReturnType.Name: "Void" } && method.IsDefined(typeof(AsyncStateMachineAttribute));
-        if (isAsyncVoid && CodeWalk.IsGenerated(method) && FindWrite([method]) is { } inLambda)
-            return $"{CodeWalk.NameOf(method)} calls {inLambda} in an async lambda that returns no task, {Cure}";
+        if (isAsyncVoid && CodeWalk.IsGenerated(method) && findCall([method]) is { } inLambda)
+            return $"{CodeWalk.NameOf(method)} calls {inLambda} in an async lambda that returns no task, {cure}";
         foreach (var each in compiled.Instructions)
         {
             var isLeftBehind = GivesTask(each) ? !IsAwaited(each) || DropsInnerTask(each) : Starters.Contains(each.Callee?.DeclaringType);
-            if (isLeftBehind && FindWrite(walk.TargetsOf(each).Concat(LambdasOf(each))) is { } write)
-                return $"{CodeWalk.NameOf(method)} does not await the work that calls {write}, {Cure}";
+            if (isLeftBehind && findCall(walk.TargetsOf(each).Concat(LambdasOf(each))) is { } write)
+                return $"{CodeWalk.NameOf(method)} does not await the work that calls {write}, {cure}";
         }
 
         return null;
@@ -81,6 +95,10 @@ internal sealed class UnawaitedWork(CodeWalk walk)
         where maker is { Kind: "newobj", Inputs: [_, [{ Kind: "ldftn" or "ldvirtftn" }]] }
         from target in walk.TargetsOf(maker.Inputs[1][0])
         select target;
+
+    private string? FindAsk(IEnumerable<MethodBase> roots) =>
+        walk.From(roots, IsUntrusted).SelectMany(method => method.Instructions).Select(each => each.Callee)
+            .FirstOrDefault(callee => callee?.DeclaringType == typeof(EntityRef) && callee.Name is "Ask" or "AskRepeating")?.Name;
 
     private string? FindWrite(IEnumerable<MethodBase> roots) =>
         walk.From(roots, IsChecked).SelectMany(method => method.Instructions).Select(each => each.Operand as MethodBase)

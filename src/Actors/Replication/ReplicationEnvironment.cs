@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.ComponentModel;
 using Actors.Membership;
 
@@ -55,6 +56,9 @@ internal sealed record ReplicationEnvironment
     public required Storage.IStore Store { get; init; }
 
     internal Storage.SyncTimes Syncs { get; init; } = new();
+
+    /// <summary>Those of the replicas that run now.</summary>
+    internal ConcurrentDictionary<GroupId, MemberLease> MemberLeases { get; init; } = [];
 
     internal StateTransfer.Downloads Downloads { get; init; } = new();
 

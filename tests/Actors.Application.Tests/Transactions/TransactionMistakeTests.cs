@@ -82,6 +82,46 @@ public sealed class TransactionMistakeTests : DealTest
         Assert.Contains("Help is no handler, so its [Transactional] does nothing", failure.Message);
     }
 
+    [Fact]
+    public async Task An_ask_in_a_task_that_nobody_awaits_or_outside_the_flow_refuses_the_start()
+    {
+        var unawaited = await Assert.ThrowsAnyAsync<Exception>(() => StartAsync(groups: 1, app => app.AddEntity<Forgetful>("careless")));
+        var outside = await Assert.ThrowsAnyAsync<Exception>(() => StartAsync(groups: 1, app => app.AddEntity<Detached>("careless")));
+
+        Assert.Contains("Forgetful.HandleAsync does not await the work that calls Ask", unawaited.Message);
+        Assert.Contains("Detached.HandleAsync calls SuppressFlow", outside.Message);
+    }
+
+    private sealed class Forgetful(Entities<Notebook> books) : Entity<Notes>, IHandlesAsync<Script, Notes>
+    {
+        protected override Notes Initial => new([]);
+
+        [Transactional]
+        public Task<Notes> HandleAsync(Script request)
+        {
+            _ = PassOnAsync(request);
+            return books["b"].Ask(request);
+        }
+
+        protected override Notes Apply(Notes state, object change) => state;
+
+        private async Task PassOnAsync(Script request) => await books["a"].Ask(request);
+    }
+
+    private sealed class Detached(Entities<Notebook> books) : Entity<Notes>, IHandlesAsync<Script, Notes>
+    {
+        protected override Notes Initial => new([]);
+
+        [Transactional]
+        public Task<Notes> HandleAsync(Script request)
+        {
+            using (ExecutionContext.SuppressFlow())
+                return Task.Run(() => books["a"].Ask(request));
+        }
+
+        protected override Notes Apply(Notes state, object change) => state;
+    }
+
     private sealed class Mismarked : Entity<Notes>, IHandles<Script, Notes>
     {
         protected override Notes Initial => new([]);

@@ -4,7 +4,7 @@ using Actors.SimulatedBank;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>Transactions between three processes, each in a network namespace.</summary>
+/// <summary>Transactions and reads of copies between three processes, each in a network namespace.</summary>
 [Collection(nameof(Undisturbed))]
 public sealed class TransactionFaultTests(ITestOutputHelper output) : IDisposable
 {
@@ -29,7 +29,12 @@ public sealed class TransactionFaultTests(ITestOutputHelper output) : IDisposabl
         {
             await RecoverAsync();
             var faults = StrikeAsync(network);
-            await Task.WhenAll([faults, .. Enumerable.Range(0, Callers).Select(caller => CallAsync(_nodes[caller % 3], faults))]);
+            await Task.WhenAll(
+            [
+                faults, .. Enumerable.Range(0, Callers).Select(caller => CallAsync(_nodes[caller % 3], _draws.Next, pause: 30, faults)),
+                .. _nodes.Select(node => CallAsync(node, () => (_draws.QuietWrite(), Manner.Plain), pause: 2_000, faults)),
+                .. _nodes.Select(node => CallAsync(node, () => (new Visit(VisitDraws.Quiet, 0, []), Manner.Glance), pause: 20, faults)),
+            ]);
 
             await CheckAsync();
             output.WriteLine($"{_history.Answered} of {_history.Count} requests had an answer");
@@ -67,13 +72,13 @@ public sealed class TransactionFaultTests(ITestOutputHelper output) : IDisposabl
         from list in VisitDraws.Names
         select RealCluster.UntilAsync($"{list} answers at {node}", () => ReadAsync(node, list)));
 
-    private async Task CallAsync(ShopNode node, Task until)
+    private async Task CallAsync(ShopNode node, Func<(Visit, Manner)> draw, int pause, Task until)
     {
-        for (; !until.IsCompleted; await Task.Delay(30))
+        for (; !until.IsCompleted; await Task.Delay(pause))
         {
             (Visit Root, Manner Manner) next;
             lock (_draws)
-                next = _draws.Next();
+                next = draw();
             var end = _history.Begin(next.Root);
             var body = JsonSerializer.Serialize(next.Root);
             var answer = await node.Http.SendAsync(HttpMethod.Post, $"/visits/{next.Manner}", body, ("Content-Type", "application/json"));
@@ -92,7 +97,7 @@ public sealed class TransactionFaultTests(ITestOutputHelper output) : IDisposabl
         async () =>
         {
             Dictionary<string, int[]> lists = [];
-            foreach (var name in VisitDraws.Names.Append(Lists.Copies))
+            foreach (var name in VisitDraws.AllNames)
                 lists[name] = await RealCluster.UntilAsync($"{name} answers", () => ReadAsync(_nodes[0], name));
             return (Exception?)Record.Exception(() => _history.Check(lists));
         },

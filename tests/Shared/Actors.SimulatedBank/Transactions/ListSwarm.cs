@@ -9,7 +9,7 @@ using Akka.Hosting;
 
 namespace Actors.SimulatedBank;
 
-/// <summary>Transactions on a few lists, with one to four groups. One seed in five has no faults, and no request may fail then.</summary>
+/// <summary>Transactions and reads of copies on a few lists. One seed in five has no faults, and no request may fail then.</summary>
 public sealed class ListSwarm
 {
     public const string Shape = "--Shape=lists";
@@ -42,6 +42,8 @@ public sealed class ListSwarm
         };
     }
 
+    private SimulatedNode AnyNode => _cluster.Nodes[_random.Next(_cluster.Nodes.Count)];
+
     public static async Task RunAsync(SimulatedCluster cluster)
     {
         var swarm = new ListSwarm(cluster);
@@ -65,16 +67,44 @@ public sealed class ListSwarm
 
     private async Task LoadAsync()
     {
-        await _cluster.StartAsync(faults: _isCalm ? 0 : _random.Next(0, 3));
+        await _cluster.StartAsync(faults: _isCalm ? 0 : _random.Next(0, 2), nodes: _random.Next(8) == 0 ? 5 : 3);
+        if (!_isCalm && _cluster.HasVirtualTime)
+            _ = _cluster.InjectAsync(FaultKind.ClockDrift, TimeSpan.FromSeconds(10), _cluster.Nodes);
         var strikes = _isCalm ? Task.CompletedTask : StrikeCommitsAsync();
         List<Task> calls = [];
-        for (; _cluster.HasFaults || !strikes.IsCompleted || calls.Count < 60; await Task.Delay(_random.Next(800)))
+        var transactions = TransactAsync(strikes, calls);
+        string[] watched = [VisitDraws.Quiet, _random.GetItems([.. VisitDraws.Names], 1)[0]];
+        await Task.WhenAll(
+        [
+            strikes, transactions, WriteQuietlyAsync(transactions),
+            .. _cluster.Nodes.SelectMany(node => watched.Select(list => GlanceAsync(node, list, transactions))),
+        ]);
+        await Task.WhenAll(calls);
+    }
+
+    private async Task TransactAsync(Task strikes, List<Task> calls)
+    {
+        for (; _cluster.HasFaults || !strikes.IsCompleted || calls.Count < 60; await Task.Delay(_random.Next(1_000)))
         {
             for (var burst = _random.Next(1, 7); burst > 0; burst--)
-                calls.Add(CallAsync(_cluster.Nodes[_random.Next(_cluster.Nodes.Count)]));
+            {
+                var (root, manner) = _draws.Next();
+                calls.Add(CallAsync(AnyNode, root, manner));
+            }
         }
+    }
 
-        await Task.WhenAll([strikes, .. calls]);
+    // Each node writes by itself, so that one with a quorum does so soon after a fault.
+    private Task WriteQuietlyAsync(Task until) => Task.WhenAll(_cluster.Nodes.Select(async node =>
+    {
+        for (; !until.IsCompleted; await Task.Delay(_random.Next(2_500)))
+            await CallAsync(node, _draws.QuietWrite(), Manner.Plain);
+    }));
+
+    private async Task GlanceAsync(SimulatedNode node, string list, Task until)
+    {
+        for (; !until.IsCompleted; await Task.Delay(_random.Next(100)))
+            await CallAsync(node, new Visit(list, Number: 0, []), Manner.Glance);
     }
 
     // A drawn fault seldom falls between the steps of one commit.
@@ -91,9 +121,8 @@ public sealed class ListSwarm
         }
     }
 
-    private async Task CallAsync(SimulatedNode node)
+    private async Task CallAsync(SimulatedNode node, Visit root, Manner manner)
     {
-        var (root, manner) = _draws.Next();
         var end = _history.Begin(root);
         try
         {
@@ -120,7 +149,7 @@ public sealed class ListSwarm
         if (await CountOpenRunsAsync(services) is > 0 and var open)
             throw new PropertyException("Nothing Stays Held", $"{open} runs have intents or a decision");
         Dictionary<string, int[]> lists = [];
-        foreach (var name in VisitDraws.Names.Append(Lists.Copies))
+        foreach (var name in VisitDraws.AllNames)
             lists[name] = [.. (await services.GetRequiredService<Lists>()[name].Ask(new ShowNumbers())).Numbers];
         _history.Check(lists);
         _cluster.Log($"{_history.Answered} of {_history.Count} requests have their sights");

@@ -90,6 +90,7 @@ internal enum JournalRequest : byte
     ReadDeletions = 82,
     ReadUpkeep = 83,
     ReadErasures = 84,
+    ReadLastErasures = 85,
     ReadIndex = 90,
     ReadTransactions = 91,
 }

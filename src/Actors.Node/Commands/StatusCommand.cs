@@ -29,7 +29,7 @@ internal static class StatusCommand
             if (isForOne)
                 status = status with { Groups = [.. status.Groups.Select(group => group with { Keyspace = null })] };      // a shard that is asked for by name is shown like any group
             terminal.Print(StatusTable.Lines(status));
-            terminal.Print(status.Groups.SelectMany(Losses));
+            terminal.Print(status.Groups.SelectMany(Losses).Concat(HalfStored(status.Groups)));
             foreach (var node in status.Nodes.Where(node => node.CertificateUntil - TimeProvider.System.GetUtcNow() < NodeIdentity.ReportedBefore))
                 await terminal.Text.WriteLineAsync($"the certificate of {node.Name} expires on {node.CertificateUntil:yyyy-MM-dd HH:mm} UTC");
             foreach (var node in status.Nodes.Where(node => node is { Reachable: true, Detours: not null }))
@@ -93,6 +93,19 @@ internal static class StatusCommand
             yield return "'actors accept-loss --all' takes these groups in the right order";
         foreach (var retired in status.Retired ?? [])
             yield return $"{retired.Line} ({Sizes.Size(retired.Bytes)} of data)";
+    }
+
+    /// <summary>The groups of a journal have the name of its first one, with a number from 2 on.</summary>
+    internal static IEnumerable<string> HalfStored(IReadOnlyList<GroupEntry> groups)
+    {
+        var plain = groups.Where(group => group is { KeyValue: false, Typed: false, Keyspace: null }).ToDictionary(group => group.Name);
+        foreach (var first in plain.Values)
+        {
+            var others = Enumerable.Range(2, plain.Count).Select(number => plain.GetValueOrDefault($"{first.Name}-{number}"))
+                .TakeWhile(group => group is not null).ToList();
+            if (others.Count > 0 && others.Prepend(first).Any(group => group!.DataLoss.Count > 0))
+                yield return $"journal {first.Name} may have half of a transaction from the lost time: check its entities";
+        }
     }
 
     private static IEnumerable<string> Losses(GroupEntry group)

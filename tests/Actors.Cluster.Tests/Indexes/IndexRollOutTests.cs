@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>Three processes go from the last release to one with indexes, while a caller moves accounts and asks for them.</summary>
+/// <summary>Three processes go from the last release to one with indexes, transactions and copies, while callers use them.</summary>
 [Collection(nameof(Undisturbed))]
 public sealed class IndexRollOutTests(ITestOutputHelper output) : IDisposable
 {
@@ -17,7 +17,7 @@ public sealed class IndexRollOutTests(ITestOutputHelper output) : IDisposable
     private int _answers;
 
     [LongTheory, InlineData(1), InlineData(3)]
-    public async Task No_query_is_wrong_in_a_roll_out_a_rollback_and_a_kill(int groups)
+    public async Task No_query_or_transaction_is_wrong_in_a_roll_out_a_rollback_and_a_kill(int groups)
     {
         var released = await ReleasedCommit.BuildRegistryAsync(ReleasedCommit.Latest);
         await _registry.WithLogsAsync(output, async () =>
@@ -28,9 +28,10 @@ public sealed class IndexRollOutTests(ITestOutputHelper output) : IDisposable
                 await MoveAsync(account);
 
             var releasing = ReleaseAsync();
+            var passing = PassCoinsAsync(releasing);
             while (!releasing.IsCompleted)
                 await MoveAndAskAsync();
-            await releasing;
+            await Task.WhenAll(releasing, passing);
 
             for (var city = 0; city < Cities; city++)
                 await RealCluster.UntilAsync("the index answers", async () => await AskAsync($"c{city}") ? "" : null);
@@ -63,6 +64,39 @@ public sealed class IndexRollOutTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => _registry.Dispose();
 
+    private async Task PassCoinsAsync(Task until)
+    {
+        const int Purses = 12;
+        var turn = 0;
+        for (; !until.IsCompleted; turn++)
+        {
+            await AtAsync(turn % 3, HttpMethod.Put, $"/purses/p{turn % Purses}/p{(turn + 1) % Purses}");
+            await Task.Delay(50);
+        }
+
+        await RealCluster.UntilAsync("the purses add up to zero", async () =>
+        {
+            var all = await Task.WhenAll(Enumerable.Range(0, Purses).Select(purse => AtAsync(0, HttpMethod.Get, $"/purses/p{purse}")));
+            return all.All(purse => purse.Status == 200) && all.Sum(purse => JsonSerializer.Deserialize<long>(purse.Body)) == 0 ? "" : null;
+        });
+        for (var passed = 1; passed <= 30; passed++)
+        {
+            await RealCluster.UntilAsync("a transaction is stored", async () =>
+                await AtAsync(0, HttpMethod.Put, $"/purses/from/to{passed}") is { Status: 200 } answer ? answer : null);
+            for (var read = 0; read < 24; read++)
+            {
+                var from = await AtAsync(read % 3, HttpMethod.Get, "/purses/from");
+                Assert.InRange(JsonSerializer.Deserialize<long>(from.Body), long.MinValue, -passed);
+            }
+        }
+    }
+
+    private async Task<Answer> AtAsync(int node, HttpMethod method, string path)
+    {
+        using var http = new HttpNode(_registry.UrlOf(1 + node), null);
+        return await http.SendAsync(method, path);
+    }
+
     private async Task MoveAndAskAsync()
     {
         await MoveAsync(_random.Next(Accounts));
@@ -90,9 +124,5 @@ public sealed class IndexRollOutTests(ITestOutputHelper output) : IDisposable
     private Task<Answer> PutAsync(string path) => RealCluster.UntilAsync(
         $"an answer to {path}", async () => await SendAsync(HttpMethod.Put, path) is { Status: 200 or 409 } answer ? answer : null);
 
-    private async Task<Answer> SendAsync(HttpMethod method, string path)
-    {
-        using var http = new HttpNode(_registry.UrlOf(1 + _random.Next(3)), null);
-        return await http.SendAsync(method, path);
-    }
+    private Task<Answer> SendAsync(HttpMethod method, string path) => AtAsync(_random.Next(3), method, path);
 }

@@ -51,13 +51,12 @@ internal sealed class EntityView(
             .ConfigureAwait(false);
         var ownership = new StreamOwnership(entity, host.Classes);
         var foreign = await ownership.FindForeignAsync(groups, page.Ids.Select(each => each.Id)).ConfigureAwait(false);
-        var entries = page.Ids.Where(each => !foreign.Contains(each.Id)).Select(async each =>
-        {
-            var mayBeErased = each.Highest == each.DeletedTo + 1;
-            var isErased = mayBeErased && (await ReadStartAsync(each.Id).ConfigureAwait(false)).Erasure == each.Highest;
-            return new EntityEntry(entity.IdIn(each.Id)!, each.Highest, isErased);
-        });
-        return new EntityList(await Task.WhenAll(entries).ConfigureAwait(false), page.HasMore ? page.Ids[^1].Id : null);
+        var own = page.Ids.Where(each => !foreign.Contains(each.Id)).ToList();
+        var erasures = await ReadLastErasuresAsync(own.Where(each => each.Highest == each.DeletedTo + 1).Select(each => each.Id))
+            .ConfigureAwait(false);
+        var entries = own.Select(each =>
+            new EntityEntry(entity.IdIn(each.Id)!, each.Highest, erasures.TryGetValue(each.Id, out var last) && last == each.Highest));
+        return new EntityList([.. entries], page.HasMore ? page.Ids[^1].Id : null);
     }
 
     /// <summary>Why no entity of the type can have the id; usually null. The next calls take no such id.</summary>
@@ -135,6 +134,17 @@ internal sealed class EntityView(
     {
         var journal = await groups.ReaderAsync(persistenceId).ConfigureAwait(false);
         return await journal.Entities.ReadStartAsync(persistenceId, shard).ConfigureAwait(false);
+    }
+
+    private async Task<Dictionary<string, long>> ReadLastErasuresAsync(IEnumerable<string> persistenceIds)
+    {
+        var chunks = persistenceIds.GroupBy(groups.IndexOf).SelectMany(sameGroup => sameGroup.Chunk(StreamQueries.MaxIds));
+        var found = await Task.WhenAll(chunks.Select(async ids =>
+        {
+            var journal = await groups.ReaderAsync(ids[0]).ConfigureAwait(false);
+            return ids.Zip(await StreamQueries.ReadLastErasuresAsync(journal, ids).ConfigureAwait(false));
+        })).ConfigureAwait(false);
+        return found.SelectMany(pairs => pairs).ToDictionary();
     }
 
     private async Task<List<BacklogReviews>> ReviewsAsync(EntityAddress entity, BacklogList list)

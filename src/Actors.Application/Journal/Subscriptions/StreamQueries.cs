@@ -17,7 +17,7 @@ internal enum DeletionState : byte
     Gone = 2,
 }
 
-/// <summary>The queries of projections about several persistence ids. A replica of the last release is asked for each id.</summary>
+/// <summary>The queries about several persistence ids. A replica of the last release is asked for each id.</summary>
 internal static class StreamQueries
 {
     /// <summary>So many of the longest ids fit into one query.</summary>
@@ -35,6 +35,20 @@ internal static class StreamQueries
         for (var i = 0; i < owners.Length; i++)
             owners[i] = answer.Text();
         return owners;
+    }
+
+    /// <summary>For each id, the number of the event that marks its last erasure; 0 for none.</summary>
+    public static async Task<long[]> ReadLastErasuresAsync(JournalClient client, string[] ids)
+    {
+        var query = JournalClient.Begin(JournalRequest.ReadLastErasures);
+        Array.ForEach(ids, query.Text);
+        if (await client.TryQueryAsync(query).ConfigureAwait(false) is not { } bytes)
+            return Array.ConvertAll(await ReadStartsAsync(client, ids).ConfigureAwait(false), start => start.Erasure);
+        var answer = new ByteReader(bytes);
+        var erasures = new long[ids.Length];
+        for (var i = 0; i < erasures.Length; i++)
+            erasures[i] = answer.Int64();
+        return erasures;
     }
 
     /// <param name="after">The place that the subscriber has reached.</param>
@@ -55,6 +69,13 @@ internal static class StreamQueries
     {
         while (reader.Remaining > 0)
             answer.Text(EntityHead.In(EntitySpace.Of(state, reader.Block().Span)).Type);
+    }
+
+    /// <summary>Answers <see cref="JournalRequest.ReadLastErasures"/>.</summary>
+    public static void AnswerLastErasures(ref ByteReader reader, IStateReader state, ByteWriter answer)
+    {
+        while (reader.Remaining > 0)
+            answer.Int64(Erasures.LastIn(EntitySpace.Of(state, reader.Block().Span)));
     }
 
     /// <summary>Answers <see cref="JournalRequest.ReadDeletions"/>.</summary>

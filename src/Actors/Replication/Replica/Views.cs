@@ -49,9 +49,9 @@ internal sealed class Views
     /// <summary>True when each view in force has the member, and none lets it trail.</summary>
     public bool AllAwait(MemberId id)
     {
-        foreach (var (_, view) in _views)
+        foreach (var each in _views)
         {
-            if (!Awaits(view, id))
+            if (!Awaits(each.View, id))
                 return false;
         }
 

@@ -1,6 +1,9 @@
 using Actors.Application.Tests.Durable;
+using Actors.Persistence.EntityStore;
+using Actors.Persistence.TransactionStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Wire;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Application.Tests.Copies;
@@ -119,6 +122,27 @@ public sealed class EntityCopyTests : NotebookTest
         Assert.Contains(cause, failure.Message);
         Assert.Equal(deed is "refuse", failure is OperationFailedException { Outcome: Outcome.Failed });
         Assert.Equal(["a"], (await PeekAsync(Book())).Lines);
+    }
+
+    [Fact]
+    public async Task An_entity_with_the_intent_of_a_transaction_gets_no_copy()
+    {
+        await StartAsync<SharedBook>();
+        await RunAsync("record a");
+        await UntilCopyAsync(Book());
+        var journal = Journal.Unchecked[0];
+        var start = await journal.Entities.ReadStartAsync("books|ann");
+        var shard = new TermKey("books", "other");
+        var commit = new ByteWriter();
+        new EntityCommit { PersistenceId = "books|ann"u8.ToArray(), Head = start.Head, Highest = 1, FirstEvent = 2 }.Write(commit);
+        var draft = new Draft(shard, await journal.Transactions.BeginTermAsync(shard), new Content(Upload: 0, Parts: 0, commit.Memory));
+
+        var prepared = await journal.Transactions.PrepareAsync(
+            new RunRoot(Run: 1, "books|root", Version: 0), [new JournalPart("books|ann", start.Head.Version, draft)]);
+
+        Assert.True(prepared.IsStored);
+        for (var read = 0; read < 200; read++)
+            Assert.False((await PeekAsync(Book())).IsOfCopy);
     }
 
     [Fact]

@@ -19,6 +19,7 @@ public sealed class ListSwarm
     private readonly Random _random;
     private readonly VisitDraws _draws;
     private readonly ListHistory _history = new();
+    private readonly List<Task> _calls = [];
     private readonly bool _isCalm;
     private TaskCompletionSource<SimulatedNode>? _committing;
 
@@ -30,13 +31,15 @@ public sealed class ListSwarm
         _draws = new VisitDraws(_random);
         _isCalm = _random.Next(5) == 0;
         var groups = $"akka.persistence.journal.replicated.groups = {_random.GetItems([1, 1, 2, 4], 1)[0]}";
+        var electionTimeout = TimeSpan.FromMilliseconds(_random.GetItems([150, 300], 1)[0]);        // a short one ends within a lease
         cluster.Log(groups);
         cluster.FaultKinds = [.. cluster.FaultKinds, FaultKind.Partition, FaultKind.DiskStall, FaultKind.BlockedPool];
         cluster.ConfigureServices = services =>
         {
             var instances = services.Select(service => service.ImplementationInstance).ToList();
             var node = instances.OfType<SimulatedNode>().Single();
-            instances.OfType<ActorsBuilder>().Single().ConfigureAkka(akka => akka.AddHocon(groups, HoconAddMode.Prepend));
+            instances.OfType<ActorsBuilder>().Single().ConfigureAkka(akka => akka.AddHocon(groups, HoconAddMode.Prepend))
+                .ConfigureJournal(journal => journal with { ElectionTimeout = electionTimeout });
             services.AddSingleton<Action>(() => _committing?.TrySetResult(node));
             services.AddSingleton(_witness).AddSingleton<ILoggerProvider, InvariantWatch>();
         };
@@ -71,48 +74,65 @@ public sealed class ListSwarm
         if (!_isCalm && _cluster.HasVirtualTime)
             _ = _cluster.InjectAsync(FaultKind.ClockDrift, TimeSpan.FromSeconds(10), _cluster.Nodes);
         var strikes = _isCalm ? Task.CompletedTask : StrikeCommitsAsync();
-        List<Task> calls = [];
-        var transactions = TransactAsync(strikes, calls);
-        string[] watched = [VisitDraws.Quiet, _random.GetItems([.. VisitDraws.Names], 1)[0]];
-        await Task.WhenAll(
-        [
-            strikes, transactions, WriteQuietlyAsync(transactions),
-            .. _cluster.Nodes.SelectMany(node => watched.Select(list => GlanceAsync(node, list, transactions))),
-        ]);
-        await Task.WhenAll(calls);
+        var transactions = TransactAsync(strikes);
+        await Task.WhenAll(strikes, transactions, GlanceAsync(_random.GetItems([.. VisitDraws.Names], 1)[0], transactions));
+        await Task.WhenAll(_calls);
     }
 
-    private async Task TransactAsync(Task strikes, List<Task> calls)
+    private async Task TransactAsync(Task strikes)
     {
-        for (; _cluster.HasFaults || !strikes.IsCompleted || calls.Count < 60; await Task.Delay(_random.Next(1_000)))
+        for (var bursts = 0; _cluster.HasFaults || !strikes.IsCompleted || bursts < 10; bursts++)
         {
+            await Task.Delay(_random.Next(1_000));
             for (var burst = _random.Next(1, 7); burst > 0; burst--)
             {
                 var (root, manner) = _draws.Next();
-                calls.Add(CallAsync(AnyNode, root, manner));
+                _calls.Add(CallAsync(AnyNode, root, manner));
             }
         }
     }
 
-    // Each node writes by itself, so that one with a quorum does so soon after a fault.
-    private Task WriteQuietlyAsync(Task until) => Task.WhenAll(_cluster.Nodes.Select(async node =>
+    // A node loads a copy after a few reads. Some of these fall between a write's entry and its commit.
+    private async Task GlanceAsync(string busy, Task until)
     {
-        for (; !until.IsCompleted; await Task.Delay(_random.Next(2_500)))
-            await CallAsync(node, _draws.QuietWrite(), Manner.Plain);
-    }));
+        for (; !until.IsCompleted; await Task.Delay(_random.Next(600)))
+        {
+            var list = _random.Next(2) == 0 ? busy : VisitDraws.Quiet;
+            if (list != busy && _random.Next(2) == 0)
+                _calls.Add(CallAsync(AnyNode, _draws.QuietWrite(), Manner.Plain));
+            await Task.Delay(_random.Next(8));
+            Glance(AnyNode, list, times: 7);
+        }
+    }
 
-    private async Task GlanceAsync(SimulatedNode node, string list, Task until)
+    private void Glance(SimulatedNode node, string list, int times = 1) =>
+        _calls.AddRange(Enumerable.Range(0, times).Select(_ => CallAsync(node, new Visit(list, Number: 0, []), Manner.Glance)));
+
+    // The first node leads the journal at the start. The others write as soon as they can, while it still reads.
+    private async Task IsolatePrimaryAsync()
     {
-        for (; !until.IsCompleted; await Task.Delay(_random.Next(100)))
-            await CallAsync(node, new Visit(list, Number: 0, []), Manner.Glance);
+        var primary = _cluster.Nodes[0];
+        for (var round = 0; round < 6; round++)
+        {
+            Glance(primary, VisitDraws.Quiet, times: 3);
+            await Task.Delay(60);
+        }
+
+        var fault = _cluster.InjectAsync(FaultKind.Isolate, TimeSpan.FromMilliseconds(_random.Next(1_000, 2_000)), primary);
+        _calls.Add(CallAsync(_cluster.Nodes[1], _draws.QuietWrite(), Manner.Plain));
+        for (; !fault.IsCompleted; await Task.Delay(40))
+            Glance(primary, VisitDraws.Quiet);
     }
 
     // A drawn fault seldom falls between the steps of one commit.
     private async Task StrikeCommitsAsync()
     {
-        for (var strikes = 0; strikes < 2; strikes++)
+        var isolatesPrimary = _random.Next(3) == 0;
+        if (isolatesPrimary)
+            await IsolatePrimaryAsync();
+        for (var strikes = isolatesPrimary ? 1 : 2; strikes > 0; strikes--)
         {
-            await Task.Delay(_random.Next(1_000, 4_000));
+            await Task.Delay(_random.Next(500, 2_500));
             _committing = new TaskCompletionSource<SimulatedNode>(TaskCreationOptions.RunContinuationsAsynchronously);
             var root = await _committing.Task.WaitAsync(TimeSpan.FromMinutes(2));
             await Task.Delay(_random.Next(25));

@@ -33,11 +33,13 @@ internal sealed class ShopRound(ShopCluster cluster, ShopRun.Options options, Ca
     private const int ManyCarts = 1_000_000;
     private const int FullCart = 20;
     private const int ReadCart = 5;
-    private const int ReadWarmupSeconds = 3;
     private const int RelaySeconds = 4;
     private const int EarlySecond = 30;
     private const int EarlySeconds = 4;
     private const int WarmSecond = 90;
+
+    /// <summary>On two cores, three nodes optimize the code of their reads for about so long.</summary>
+    private const int ReadWarmupSeconds = 35;
 
     private static readonly TimeSpan PauseBeforeRest = TimeSpan.FromSeconds(3);
 

@@ -33,8 +33,7 @@ namespace Actors.Persistence;
 /// </remarks>
 [StateMachineName(MachineNames.Journal)]
 internal sealed class JournalMachine
-    : IStateMachine, IHasBaseLevel, ILossAware, IBackupAware, IKeepsDeletedData, INeedsNoGuard, IPrefetches, IHasBacklog, IRepeatsErasures,
-    IServesCopies
+    : IStateMachine, IHasBaseLevel, ILossAware, IBackupAware, IKeepsDeletedData, INeedsNoGuard, IPrefetches, IHasBacklog, IRepeatsErasures
 {
     public const int SecondLevel = 2;
     public const int ThirdLevel = 3;
@@ -86,14 +85,7 @@ internal sealed class JournalMachine
 
     /// <summary>Projections subscribe to an empty group too, and keys are claimed in it. Neither must keep a backup out.</summary>
     public bool IsData(byte[] key, IStateReader state) =>
-        !key.AsSpan().SequenceEqual(JournalKeys.Subscriptions) && !IndexKeys.IsOfAllGroups(key)
-        && !key.AsSpan().SequenceEqual(ChangedIds.AllowsCopiesKey);
-
-    public bool AllowsCopies(IStateReader state) => state.Get(ChangedIds.AllowsCopiesKey) is not null;
-
-    public bool BeginsCopies(ReadOnlySpan<byte> command) => command is [(byte)JournalRequest.AllowCopies];
-
-    public bool TryMarkChanges(ReadOnlyMemory<byte> command, MemberLease lease) => ChangedIds.TryMark(command, lease);
+        !key.AsSpan().SequenceEqual(JournalKeys.Subscriptions) && !IndexKeys.IsOfAllGroups(key);
 
     public PurgeStep? Purge(ReadOnlySpan<byte> cursor, ApplyContext context)
     {
@@ -183,9 +175,6 @@ internal sealed class JournalMachine
             case JournalRequest.CommitTransactions or JournalRequest.SettleTransactions when context.State.Level >= TenthLevel:
                 new TransactionCommands(context).Apply(ref reader, answer);
                 break;
-            case JournalRequest.AllowCopies when context.State.Level >= TenthLevel:
-                context.State.Put(ChangedIds.AllowsCopiesKey, []);
-                break;
             case JournalRequest.ChangeErasures when context.State.Level >= TenthLevel:
                 ErasureLedger.Apply(ref reader, context, answer);
                 break;
@@ -193,7 +182,7 @@ internal sealed class JournalMachine
             case JournalRequest.ChangeIndex or JournalRequest.ChangeClaims or JournalRequest.ReadIndex:
             case JournalRequest.ChangeErasures or JournalRequest.ReadUpkeep or JournalRequest.ReadErasures:
             case JournalRequest.CommitEntities or JournalRequest.ReadEntity or JournalRequest.MarkParcel or JournalRequest.NoteWaiter:
-            case JournalRequest.DiscardImport or JournalRequest.ReadSummariesWithSums or JournalRequest.AllowCopies:
+            case JournalRequest.DiscardImport or JournalRequest.ReadSummariesWithSums:
             case JournalRequest.Import or JournalRequest.ReadImport or JournalRequest.ReadSummaries:
             case JournalRequest.ChangeRoster or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents:
             case JournalRequest.DropKeptEvents:

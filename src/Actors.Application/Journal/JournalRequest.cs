@@ -66,9 +66,6 @@ internal enum JournalRequest : byte
     CommitTransactions = 32,
     SettleTransactions = 33,
 
-    /// <summary>Lets the members answer from copies of entities. It needs level 10.</summary>
-    AllowCopies = 34,
-
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,

@@ -134,7 +134,7 @@ internal static class ApplicationParts
                 : ActorRegistry.For(parts.System).GetAsync(entity);
             return new RegionClient(
                 parts.System, entity, region, parts.Calls, parts.MessageCheck, parts.Messages, parts.Upgrades,
-                parts.Plan.Find<DirectCallsFeature>(), () => parts.EntityWaits, () => parts.EntityCopies);
+                parts.Plan.Find<DirectCallsFeature>(), () => parts.EntityWaits);
         }
     }
 
@@ -153,8 +153,6 @@ internal static class ApplicationParts
             Indexes = parts.HostedIndexes.ToLookup(index => index.Owner.Name),
             ChecksStates = parts.MessageCheck.IsOnSingleNode || !parts.Plan.Platform.HasSockets,
         });
-
-        public EntityCopies EntityCopies => parts.Once(_ => new EntityCopies(parts.Entities, parts.Services));
 
         public EntityViews EntityViews => parts.Once(_ => new EntityViews(
             parts.Declared is { Durable.Count: > 0 } ? parts.Entities : null, parts.Declared, parts.Services,

@@ -34,7 +34,6 @@ public sealed class Cart : Entity<CartItems>.WithEvents<CartEvent>,
             rows.Add(new Demand(item));
     }
 
-    [ReadsOnly]     // each node may answer from its own copy
     public CartItems Handle(GetItems request) => State;
 
     public CartItems Handle(AddItem request)

@@ -50,9 +50,6 @@ internal abstract class ClusterNode : ILocalGroups
 
     public Jobs Jobs { get; }
 
-    /// <inheritdoc cref="ReplicationEnvironment.MemberLeases"/>
-    public ConcurrentDictionary<GroupId, MemberLease> MemberLeases { get; } = [];
-
     public ReplicationHandle Replication { get; }
 
     public IClusterAdmin Admin { get; }

@@ -198,7 +198,6 @@ internal sealed class DiskNode : ClusterNode, IGroupHost
         ViewAuthority = client => new DirectoryClient(client),
         ModeFound = (group, mode) => _modes[group] = mode,
         RoleFound = OnRole,
-        MemberLeases = MemberLeases,
         FindDestination = envelope => Destinations.Find(this, Root?.Local.Copy, envelope),
         FindEffectWorker = _effectWorkers.GetValueOrDefault,
         Root = Root?.Local,

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.ComponentModel;
 using Actors.Membership;
 
@@ -56,9 +55,6 @@ internal sealed record ReplicationEnvironment
     public required Storage.IStore Store { get; init; }
 
     internal Storage.SyncTimes Syncs { get; init; } = new();
-
-    /// <summary>Those of the replicas that run now.</summary>
-    internal ConcurrentDictionary<GroupId, MemberLease> MemberLeases { get; init; } = [];
 
     internal StateTransfer.Downloads Downloads { get; init; } = new();
 

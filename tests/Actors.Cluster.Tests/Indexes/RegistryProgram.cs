@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Builder;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>An application with accounts. Against the last release, it compiles without its indexes and marks.</summary>
+/// <summary>An application with accounts. Against the last release, it compiles without its indexes and its transaction.</summary>
 internal static class RegistryProgram
 {
     public static Task RunAsync(string[] arguments) => Build(arguments).RunAsync();
@@ -57,7 +57,6 @@ internal static class RegistryProgram
             return Handle(new Coins(-1));
         }
 
-        [ReadsOnly]
 #endif
         public Coins Handle(ShowPurse request) => State;
 

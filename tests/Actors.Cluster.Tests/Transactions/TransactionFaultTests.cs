@@ -4,7 +4,7 @@ using Actors.SimulatedBank;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>Transactions and reads of copies between three processes, each in a network namespace.</summary>
+/// <summary>Transactions between three processes, each in a network namespace.</summary>
 [Collection(nameof(Undisturbed))]
 public sealed class TransactionFaultTests(ITestOutputHelper output) : IDisposable
 {
@@ -29,12 +29,7 @@ public sealed class TransactionFaultTests(ITestOutputHelper output) : IDisposabl
         {
             await RecoverAsync();
             var faults = StrikeAsync(network);
-            await Task.WhenAll(
-            [
-                faults, .. Enumerable.Range(0, Callers).Select(caller => CallAsync(_nodes[caller % 3], _draws.Next, pause: 30, faults)),
-                .. _nodes.Select(node => CallAsync(node, () => (_draws.QuietWrite(), Manner.Plain), pause: 2_000, faults)),
-                .. _nodes.Select(node => CallAsync(node, () => (new Visit(VisitDraws.Quiet, 0, []), Manner.Glance), pause: 20, faults)),
-            ]);
+            await Task.WhenAll([faults, .. Enumerable.Range(0, Callers).Select(caller => CallAsync(_nodes[caller % 3], faults))]);
 
             await CheckAsync();
             output.WriteLine($"{_history.Answered} of {_history.Count} requests had an answer");
@@ -72,13 +67,13 @@ public sealed class TransactionFaultTests(ITestOutputHelper output) : IDisposabl
         from list in VisitDraws.Names
         select RealCluster.UntilAsync($"{list} answers at {node}", () => ReadAsync(node, list)));
 
-    private async Task CallAsync(ShopNode node, Func<(Visit, Manner)> draw, int pause, Task until)
+    private async Task CallAsync(ShopNode node, Task until)
     {
-        for (; !until.IsCompleted; await Task.Delay(pause))
+        for (; !until.IsCompleted; await Task.Delay(30))
         {
             (Visit Root, Manner Manner) next;
             lock (_draws)
-                next = draw();
+                next = _draws.Next();
             var end = _history.Begin(next.Root);
             var body = JsonSerializer.Serialize(next.Root);
             var answer = await node.Http.SendAsync(HttpMethod.Post, $"/visits/{next.Manner}", body, ("Content-Type", "application/json"));
@@ -97,7 +92,7 @@ public sealed class TransactionFaultTests(ITestOutputHelper output) : IDisposabl
         async () =>
         {
             Dictionary<string, int[]> lists = [];
-            foreach (var name in VisitDraws.AllNames)
+            foreach (var name in VisitDraws.Names.Append(Lists.Copies))
                 lists[name] = await RealCluster.UntilAsync($"{name} answers", () => ReadAsync(_nodes[0], name));
             return (Exception?)Record.Exception(() => _history.Check(lists));
         },

@@ -25,10 +25,10 @@ internal readonly record struct AskMode(bool MayArriveTwice, string? Token = nul
 /// <summary>Sends messages to the entities of one shard region.</summary>
 /// <param name="region">Completes when Akka has started the region.</param>
 /// <param name="direct">Null without direct calls.</param>
-/// <param name="waits">Only a node with an <see cref="Entity{TState}"/> may call this and the next one.</param>
+/// <param name="waits">Only a node with an <see cref="Entity{TState}"/> may call it.</param>
 internal sealed class RegionClient(
     ActorSystem system, Type type, Task<IActorRef> region, CallTable calls, MessageCheck check, MessageCodec codec, Upgrades upgrades,
-    DirectCallsFeature? direct, Func<EntityProjectionWait> waits, Func<EntityCopies> copies)
+    DirectCallsFeature? direct, Func<EntityProjectionWait> waits)
 {
     private readonly EntityClass? _durable = EntityClass.Find(type);
     private readonly string _entity = type.Name;
@@ -51,8 +51,6 @@ internal sealed class RegionClient(
     private bool IsOrdinary => _durable is null && Gateway is null;
 
     private RegionShortcut? Shortcut => field ??= Gateway is null ? direct?.Shortcuts.GetValueOrDefault(Region.Path.Name) : null;
-
-    private EntityCopies Copies => field ??= copies();
 
     public static TimeSpan TimeoutOf(ActorSystem system) =>
         system.Settings.AskTimeout > TimeSpan.Zero ? system.Settings.AskTimeout : AskRepeater.Window;
@@ -121,8 +119,6 @@ internal sealed class RegionClient(
             // A task that outlives its transaction must not store a part of it.
             if (EntityTurn.OfThisFlow?.Origin is { Transaction: not null } origin)
                 return AskInTransactionAsync<TReply>(origin, id, request, mode, timeout, cancellation);
-            if (MayUseCopy(request, mode) && Copies.TryAnswer(type, id, request, out var reply))
-                return Task.FromResult(TransactionCall.ReplyIn<TReply>(codec.Read(reply), _entity));
             var unrouted = direct is { Peers: not null } && !IsInEntity ? direct.Unrouted : null;
             if (unrouted is not null && (unrouted.IsFull() || !direct!.Admission.Admits(calls.Count, calls.Failed)))
                 return Task.FromException<TReply>(NotApplied(UnroutedCalls.WhyFull));
@@ -137,11 +133,6 @@ internal sealed class RegionClient(
     }
 
     private static EntityFailedException NotApplied(string reason) => new(reason, isTransient: true) { HasChangedNothing = true };
-
-    // The asks of a handler, and those with a token, get the same reply when they are repeated.
-    private bool MayUseCopy(object request, AskMode mode) =>
-        request is not null && _durable?.ReadsOnly(request) is true && string.IsNullOrEmpty(mode.Token) && EntityTurn.Current is null
-        && Gateway is null;
 
     private async Task<TReply> AskAfterStartAsync<TReply>(string id, object request, AskMode mode, TimeSpan timeout, CancellationToken stop)
     {

@@ -26,8 +26,7 @@ internal sealed class EntityClass
 
     private readonly Type[] _contracts;
     private readonly ConcurrentDictionary<Type, EntityHandler?> _handlers = new() { [typeof(ReturnedMessage)] = ReturnAsync };
-    private readonly ConcurrentDictionary<Type, Attribute?> _marks = [];
-    private readonly bool _hasReadsOnly;
+    private readonly ConcurrentDictionary<Type, bool> _transactional = [];
 
     private EntityClass(Type type)
     {
@@ -36,8 +35,7 @@ internal sealed class EntityClass
         State = new StateType(ArgumentsOf(typeof(Entity<>))![0]);
         _contracts = Array.FindAll(type.GetInterfaces(), contract => Callers.ContainsKey(DefinitionOf(contract)));
         Messages = [.. _contracts.Select(MessageOf).SelectMany(UnionType.CasesOf)];
-        HasTransactions = Array.Exists(_contracts, each => MarkOf(each) is TransactionalAttribute);
-        _hasReadsOnly = Array.Exists(_contracts, each => MarkOf(each) is ReadsOnlyAttribute);
+        HasTransactions = Array.Exists(_contracts, IsMarked);
     }
 
     public Type Type { get; }
@@ -80,10 +78,9 @@ internal sealed class EntityClass
     }
 
     /// <summary>True when its handler has a <see cref="TransactionalAttribute"/>.</summary>
-    public bool IsTransactional(object message) => HasTransactions && MarkFor(message) is TransactionalAttribute;
-
-    /// <summary>True when its handler has a <see cref="ReadsOnlyAttribute"/>.</summary>
-    public bool ReadsOnly(object message) => _hasReadsOnly && MarkFor(message) is ReadsOnlyAttribute;
+    public bool IsTransactional(object message) => HasTransactions
+        && _transactional.GetOrAdd(
+            message.GetType(), static (type, self) => self.FindContract(type) is { } its && self.IsMarked(its), this);
 
     /// <summary>The message as its handler gets it. The handler of an old type itself wins over the upgrade.</summary>
     /// <exception cref="InvalidOperationException">The class has no such handler, or an upgrade has failed.</exception>
@@ -153,13 +150,7 @@ internal sealed class EntityClass
 
     private MethodInfo MethodOf(Type contract) => Type.GetInterfaceMap(contract).TargetMethods[0];
 
-    private Attribute? MarkOf(Type contract) => MarksOf(MethodOf(contract), inherit: true).FirstOrDefault();
-
-    private Attribute? MarkFor(object message) =>
-        _marks.GetOrAdd(message.GetType(), static (type, self) => self.FindContract(type) is { } its ? self.MarkOf(its) : null, this);
-
-    private static IEnumerable<Attribute> MarksOf(MethodInfo method, bool inherit) =>
-        Attribute.GetCustomAttributes(method, inherit).Where(each => each is TransactionalAttribute or ReadsOnlyAttribute);
+    private bool IsMarked(Type contract) => Attribute.IsDefined(MethodOf(contract), typeof(TransactionalAttribute), inherit: true);
 
     // The handler of the nearest base type wins.
     private Type? FindContract(Type message) => StateFields.WithBases(message).Concat(message.GetInterfaces())
@@ -196,8 +187,7 @@ internal sealed class EntityClass
         var ofReplays = DeterminismCheck.FlawsOf(walk, replayed, Cure).Concat(HandlerFields.FlawsOf(walk, replayed));
         foreach (var flaw in ofReplays.Concat(new UnawaitedWork(walk).Flaws()).Concat(DeclaredIndex.FlawsOf(Indexes, walk, State.Type)))
             yield return flaw;
-        var transactional = _contracts.Where(each => MarkOf(each) is TransactionalAttribute).Select(MethodOf);
-        foreach (var flaw in new UnawaitedWork(walk).FlawsOfTransactions(transactional))
+        foreach (var flaw in new UnawaitedWork(walk).FlawsOfTransactions(_contracts.Where(IsMarked).Select(MethodOf)))
             yield return flaw;
         foreach (var twice in Messages.CountBy(message => message).Where(message => message.Value > 1))
             yield return $"{twice.Key.Name} has two handlers: keep one";
@@ -215,11 +205,9 @@ internal sealed class EntityClass
             var looksLikeHandler = method is { Name: "Handle" or "HandleAsync", IsPublic: true };
             if (looksLikeHandler && method.GetParameters() is [{ ParameterType: var message }] && FindHandler(message) is null)
                 yield return $"{method.Name}({message.Name}) is never called: implement IHandles for it";
-            var marks = MarksOf(method, inherit: false).Select(mark => mark.GetType().Name.Replace(nameof(Attribute), "")).ToList();
-            if (marks is [var name, ..] && !Array.Exists(_contracts, each => IsHandler(each, method)))
-                yield return $"{method.Name} is no handler, so its [{name}] does nothing: mark the handler that calls it";
-            else if (marks.Count > 1 || (marks is ["ReadsOnly"] && LibraryCalls.HasTask(method.ReturnType)))
-                yield return $"[ReadsOnly] needs a handler that awaits nothing and has no other mark: remove it from {method.Name}";
+            var hasMark = method.IsDefined(typeof(TransactionalAttribute), inherit: false);
+            if (hasMark && !Array.Exists(_contracts, each => IsHandler(each, method)))
+                yield return $"{method.Name} is no handler, so its [Transactional] does nothing: mark the HandleAsync that calls it";
         }
 
         bool IsHandler(Type contract, MethodInfo method) =>

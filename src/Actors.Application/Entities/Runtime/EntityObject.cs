@@ -45,15 +45,14 @@ internal sealed class EntityObject(EntityHost host, HostedClass hosted, EntityFa
         return recovery.LastEvent;
     }
 
-    public EntityTurn NewTurn(PendingCommit changes, CallerContext context, DateTimeOffset time, CallOrigin? origin) =>
-        new(Entity, changes, host.Upgrades)
-        {
-            WallTime = time,
-            Context = context,
-            Services = factory.Services,
-            Mutations = _mutations,
-            Origin = origin,
-        };
+    public EntityTurn NewTurn(PendingCommit changes, CallOrigin origin, DateTimeOffset time) => new(Entity, changes, host.Upgrades)
+    {
+        WallTime = time,
+        Context = origin.Context,
+        Services = factory.Services,
+        Mutations = _mutations,
+        Origin = origin,
+    };
 
     public void OnCommitted() => _committedState = Entity.Value;
 

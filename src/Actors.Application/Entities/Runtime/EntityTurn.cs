@@ -44,7 +44,6 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
     private string? _request;
     private bool _isApplying;
     private bool _isErased;
-    private bool _readsOnly;
     private volatile bool _hasEnded;
 
     /// <summary>Null outside of a handler.</summary>
@@ -219,8 +218,6 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
 
     protected override void RequireMayWrite()
     {
-        if (_readsOnly && !_hasEnded)
-            throw OnlyReads("call an entity or a group");
         if (Origin?.Transaction is not null && !_hasEnded)
             throw new InvalidOperationException("a transaction cannot take a command or a published message back: emit an effect for it");
     }
@@ -234,9 +231,7 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
     // An async method restores the context of its caller when it returns or waits.
     private async ValueTask<object?> CallHandlerAsync(object message)
     {
-        var own = EntityClass.Of(_entity.GetType());
-        var handler = own.HandlerOf(message);
-        _readsOnly = own.ReadsOnly(message);
+        var handler = EntityClass.Of(_entity.GetType()).HandlerOf(message);
         var context = new HandlerContext(this);
         SynchronizationContext.SetSynchronizationContext(context);
         var reply = await handler(_entity, message).ConfigureAwait(false);
@@ -265,9 +260,6 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
             _hasEnded = true;
     }
 
-    private InvalidOperationException OnlyReads(string deed) =>
-        new($"the handler of {_request} has [ReadsOnly], so it cannot {deed}: remove the mark, or that call");
-
     private InvalidOperationException LateCall(string method)
     {
         var logged = ExceptionDispatchInfo.SetCurrentStackTrace(new InvalidOperationException(OnlyInHandlers));
@@ -277,8 +269,6 @@ internal sealed class EntityTurn(DurableEntity entity, ITurnOutput output, Upgra
 
     private Lock.Scope Enter([CallerMemberName] string method = "")
     {
-        if (_readsOnly && method is not (nameof(HandlerServices) or nameof(HandlerCancellation)))
-            throw OnlyReads(method);
         var scope = _lock.EnterScope();
         if (!_hasEnded)
             return scope;

@@ -119,7 +119,7 @@ internal sealed class StoredEntity(EntityHost host, HostedClass hosted, EntityOb
             var changes = NewCommit(span, origin.Context);
             if (earlier is not null)
                 changes.Continue(earlier);
-            var turn = entity.NewTurn(changes, origin.Context, time, origin);
+            var turn = entity.NewTurn(changes, origin, time);
             if (_indexer is not null)
                 turn.Index = IndexInto(changes);
             ReadOnlyMemory<byte> reply = default;

@@ -135,18 +135,6 @@ internal sealed class EntityCommit
         return commit;
     }
 
-    /// <summary>Reads no other field of a commit.</summary>
-    public static ReadOnlyMemory<byte> PersistenceIdIn(ReadOnlyMemory<byte> commit)
-    {
-        for (var field = new FieldReader(commit); field.Next();)
-        {
-            if ((Field)field.Number is Field.PersistenceId)
-                return field.Bytes();
-        }
-
-        return default;
-    }
-
     public void Write(ByteWriter writer)
     {
         var fields = new FieldWriter(writer);

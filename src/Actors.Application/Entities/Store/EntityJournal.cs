@@ -105,13 +105,6 @@ internal sealed class EntityJournal(JournalClient journal)
         return (MarkResult)(await journal.SubmitAsync(command).ConfigureAwait(false)).Span[0];
     }
 
-    /// <summary>Does nothing below the tenth level.</summary>
-    public async Task AllowCopiesAsync()
-    {
-        if (await journal.Indexes.HasLevelAsync().ConfigureAwait(false))
-            await journal.SubmitAsync(JournalClient.Begin(JournalRequest.AllowCopies)).ConfigureAwait(false);
-    }
-
     public async Task<EntityStart> ReadStartAsync(string id, TermKey? shard = null)
     {
         var query = Begin(EntityQuery.Start, id);

@@ -45,9 +45,6 @@ internal enum EntityRow : byte
     /// <summary>When an effect from before the last erasure has had its last step.</summary>
     LateEffect = 46,
 
-    /// <summary>Nothing. Members may have copies of entities.</summary>
-    AllowsCopies = 47,
-
     /// <summary>This and the next kinds are in the space of the empty id, which all entities share.</summary>
     Expiry = 48,
     Receipt = 49,

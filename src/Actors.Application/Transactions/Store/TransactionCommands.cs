@@ -60,26 +60,6 @@ internal sealed class TransactionCommands
 
     private StepResult Done => new(CommitResult.Stored, _context.Index);
 
-    /// <summary>The entities for which the steps of a command have drafts.</summary>
-    public static List<string> ChangedIdsIn(ref ByteReader reader)
-    {
-        List<string> ids = [];
-        while (reader.Remaining > 0)
-        {
-            var step = (TransactionStep)reader.Byte();
-            var body = new ByteReader(reader.Block());
-            if (step is TransactionStep.Prepare)
-                RunRoot.Read(ref body);
-            else if (step is TransactionStep.CommitAndDecide)
-                OpenRun.Read(ref body);
-            else if (step is not TransactionStep.Commit)
-                continue;
-            ids.AddRange(JournalPart.ReadAll(ref body).Where(part => part.Draft is not null).Select(part => part.PersistenceId));
-        }
-
-        return ids;
-    }
-
     public void Apply(ref ByteReader reader, ByteWriter answer)
     {
         while (reader.Remaining > 0)

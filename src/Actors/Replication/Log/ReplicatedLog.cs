@@ -140,9 +140,6 @@ internal sealed class ReplicatedLog
         Durable = Last.Index;
     }
 
-    /// <summary>Gets each entry that is appended, taken or recovered.</summary>
-    public event Action<LogEntry>? Added;
-
     /// <summary>Appends a new entry after the last one.</summary>
     public LogEntry Append(Epoch epoch, long timestamp, in EntryDraft draft)
     {
@@ -387,7 +384,6 @@ internal sealed class ReplicatedLog
 
     private void Push(LogEntry entry)
     {
-        Added?.Invoke(entry);
         _cache.PushBack(entry);
         _cacheBytes += entry.Bytes;
         (Last, LastHash, LastTimestamp) = (entry.Position, entry.Hash, entry.Timestamp);

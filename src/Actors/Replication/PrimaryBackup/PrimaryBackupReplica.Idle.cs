@@ -80,7 +80,7 @@ internal sealed partial class PrimaryBackupReplica
     private bool EndsIdleness(object message)
         => message is ReplicaMessage and not (Append { IdleRun: not 0 } or Appended)
             || message is HandOverRequest or MembersRequest or ModeRequest or WakeUp or PeerHint { Suspected: true }
-            || message is SpaceChanged or RoundIsLate or ContractGateOpened or LeaseIsWanted
+            || message is SpaceChanged or RoundIsLate or ContractGateOpened
             || (message is Requests requests && !NeedsOnlyRound(requests))
             || (message is Join join && _views.Newest.Nodes.Contains(join.Node));
 

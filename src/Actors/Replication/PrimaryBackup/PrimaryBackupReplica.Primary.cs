@@ -17,7 +17,6 @@ internal sealed partial class PrimaryBackupReplica
         var deposed = silent && !_primary.Last.IsNone ? _views.Newest.Members.FirstOrDefault(m => m.Node == _primary.Last && m != Id && !_candidacy.Has(SeatOf(m))) : default;     // a voter is alive, and the quorum may need it
         _leadsSince = Now;
         _lease = new Timing.Lease(_settings.LeaseDuration);
-        _grants.BeginEpoch(Now);
         _quorumLost = false;
         _candidacy.OnPrimaryFound();
         Follow(default);
@@ -78,15 +77,6 @@ internal sealed partial class PrimaryBackupReplica
             : follower.ConfirmedAt;
     }
 
-    // A member that has fallen silent gets no longer lease, so no write waits for that when the member is left out.
-    protected override TimeSpan ConfirmedTo(Progress follower)
-    {
-        var confirmed = base.ConfirmedTo(follower);
-        if (_copies is null)
-            return confirmed;
-        return _grants.Vouch(follower.Id, _copies.IsInUse ? Freshness.Earlier(confirmed, follower.HeardAt) : confirmed);
-    }
-
     protected override bool IsSettled => !_views.IsPending && _views.Newest.IsMember(Id) && _views.Newest.Members.All(m => m == Id || HeardWithin(m, _settings.ElectionTimeout));
 
     protected override bool AllHoldTheLog => base.AllHoldTheLog && _views.Newest.Members.All(m => DurableAt(m) == _log.Last.Index);
@@ -128,8 +118,6 @@ internal sealed partial class PrimaryBackupReplica
     protected override void AdvanceCommit()
     {
         var index = Math.Min(_views.Committable(_settings.Commit, DurableAt), _log.Last.Index);
-        if (_grants.HasLeavingMembers)
-            index = Math.Min(index, _grants.HeldByLeaving(_views.NewestIndex, DurableAt, Now));
         if (_store.IsStateBehind)
             index = Math.Min(index, _log.Durable);      // a majority of backups must not outrun this store
 
@@ -139,15 +127,10 @@ internal sealed partial class PrimaryBackupReplica
         var wasChanging = _views.IsPending;
         CommitAndAnswer(index);
         if (wasChanging)
-        {
             _followers.KeepOnly(_views.Everyone.ToHashSet());
-            NoteLeaving();
-        }
         PursueChanges();
         DecideLeaves();
     }
-
-    private void NoteLeaving() => _grants.OnViews(_copies is { MayBeInUse: true } ? _views.Leaving : []);
 
     private long DurableAt(MemberId member) => IsOwn(member) ? _log.Durable : FollowerOf(member)?.Match ?? 0;
 
@@ -166,8 +149,6 @@ internal sealed partial class PrimaryBackupReplica
             return;
         }
 
-        if (_grants.HasLeavingMembers)
-            AdvanceCommit();
         UpdateGroupTerms();
         if (GoIdleIfQuiet())
             return;

@@ -81,7 +81,6 @@ internal sealed partial class PrimaryBackupReplica
         var record = new ViewRecord(view, _settings.Commit, GroupLimits.Of(_settings)) { Losses = _losses };
         var entry = _log.Append(Epoch, _logTime.Now, new EntryDraft(EntryKind.View, default, 0, 0, default, record.Encode()));
         _views.Append(entry.Index, view);
-        NoteLeaving();
         foreach (var id in view.Members.Concat(view.Learners))
             AddFollower(id);
         LogElection($"view {entry.Position}: {view}");

@@ -21,7 +21,6 @@ namespace Actors.Replication.PrimaryBackup;
 internal sealed partial class PrimaryBackupReplica : Replica
 {
     private readonly Views _views;
-    private readonly LeaseGrants _grants;
     private readonly Random _random;
     private readonly PrimaryWatch _primary = new();
     private bool _quorumLost;                   // this replica tried to reach a quorum and failed, so clients on this side need not wait
@@ -29,14 +28,11 @@ internal sealed partial class PrimaryBackupReplica : Replica
     public PrimaryBackupReplica(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer) : base(environment, settings, writer)
     {
         _views = new Views { Electors = Electors };
-        _grants = new LeaseGrants(Timing.Lease.PromiseFor(MemberLease.Duration, settings.MaxClockDrift));
         _random = new Random(environment.Seed);
     }
 
     /// <summary>True when this replica votes. A member that only a pending view leaves out still votes. It may have to lead until that view is committed, because it may be the only one with its log.</summary>
     private bool IsVoter => _views.IsVoter(Id);
-
-    protected override bool IsAwaited => _role is Primary or Backup && _views.AllAwait(Id);
 
     protected override NodeId Source => _primary.Present;
 

@@ -50,7 +50,6 @@ internal abstract partial class Replica
     private readonly BatchSizer _batchSizer;
     private readonly GroupClock _groupClock;
     private readonly BacklogScheduler _backlog;
-    protected readonly MemberLeaseKeeper? _copies;        // null unless the members may answer from copies
     private bool _isRecovered;
 
     protected Replica(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer)
@@ -92,8 +91,6 @@ internal abstract partial class Replica
         _inspection = new ReplicaInspection(_context, _store, _transfer, _retention, _space, this);
         _backlog = new BacklogScheduler(environment, settings, _applier, _groupClock, _space, _meter, Context, Timers);
 
-        var awaitsAll = settings is { Commit: CommitRule.All, Authority: ViewAuthority.Self, IsLossy: false };
-        _copies = awaitsAll && machine is IServesCopies served ? new MemberLeaseKeeper(_context, served, _applier, _log) : null;
         _store.FlushBegins += BeginWork;
         _queries.Begins += KeepAliveDuringMessage;
         _store.Flushing += _ => _meter.Tokens(_applier.TokenUsage);
@@ -116,13 +113,9 @@ internal abstract partial class Replica
     /// <summary>True when the epoch and the vote are on disk.</summary>
     protected bool PromiseIsDurable => _store.PromiseIsDurable;
 
-    /// <summary>True while each view in force lets all writes wait for this replica.</summary>
-    protected virtual bool IsAwaited => false;
-
     protected override void PostStop()
     {
         _keepAlive?.End();
-        _copies?.Stop();
         _inspection.Stop();
         _pending.Budget?.ReleaseAll();
         _traces.End();
@@ -145,7 +138,6 @@ internal abstract partial class Replica
             Dispatch(rest);
 
         // Any message may let these make progress.
-        _copies?.Update(IsAwaited && !IsClosed && !_store.IsEnding ? _freshness.At : null);
         PursueModeChange();
         _backlog.Run(IsLeader && !_store.IsEnding);
         ContinueStop();
@@ -219,8 +211,8 @@ internal abstract partial class Replica
             case PrepareToStop: BeginStop(); break;
             case StoreAndStop: _owesLastFlush = true; break;
 
-            // They have woken an idle group, whose heartbeats then carry the higher levels, or renew the lease.
-            case ContractGateOpened or LeaseIsWanted: break;
+            // It has woken an idle group, whose heartbeats then carry the higher levels.
+            case ContractGateOpened: break;
 
             // Heartbeats, elections, views and catch-ups.
             default: DispatchByRole(message); break;

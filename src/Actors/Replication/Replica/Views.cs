@@ -42,22 +42,6 @@ internal sealed class Views
     /// <summary>The members that may lack answered writes. One that is waited for again has them when that view is committed.</summary>
     public IEnumerable<MemberId> Trailing => _views.SelectMany(v => v.View.Trailing).Distinct().Where(id => Newest.IsMember(id));
 
-    /// <summary>The members that a view in force lets writes wait for, and the newest one does not.</summary>
-    public IEnumerable<MemberId> Leaving =>
-        _views.SelectMany(v => v.View.Members.Where(id => Awaits(v.View, id))).Distinct().Where(id => !Awaits(Newest, id));
-
-    /// <summary>True when each view in force has the member, and none lets it trail.</summary>
-    public bool AllAwait(MemberId id)
-    {
-        foreach (var each in _views)
-        {
-            if (!Awaits(each.View, id))
-                return false;
-        }
-
-        return CommittedIndex > 0;
-    }
-
     /// <summary>Starts from a view known to be committed.</summary>
     public void Recover(long index, View view)
     {
@@ -150,6 +134,4 @@ internal sealed class Views
     /// that was abandoned in favour of such a view.
     /// </summary>
     public bool IsRemoved(MemberId id, LogPosition committed) => CommittedIndex > 0 && id.Joined <= committed && !_views.Any(v => v.View.Includes(id));
-
-    private static bool Awaits(View view, MemberId id) => view.IsMember(id) && !view.Trailing.Contains(id);
 }

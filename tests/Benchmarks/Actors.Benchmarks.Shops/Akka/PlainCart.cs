@@ -4,19 +4,11 @@ namespace Actors.Benchmarks.Shops;
 
 /// <summary>The template's cart without its index, because the peers keep none.</summary>
 [PersistenceId("cart-{id}")]
-internal sealed class PlainCart : OwnerCart
-{
-    [ReadsOnly]
-    public override CartItems Handle(GetItems request) => State;
-}
-
-/// <summary>The same without the mark, so that its owner answers each read.</summary>
-[PersistenceId("cart-{id}")]
-internal class OwnerCart : Entity<CartItems>.WithEvents<CartEvent>, IHandles<AddItem, CartItems>, IHandles<GetItems, CartItems>
+internal sealed class PlainCart : Entity<CartItems>.WithEvents<CartEvent>, IHandles<AddItem, CartItems>, IHandles<GetItems, CartItems>
 {
     protected override CartItems Initial => new([]);
 
-    public virtual CartItems Handle(GetItems request) => State;
+    public CartItems Handle(GetItems request) => State;
 
     public CartItems Handle(AddItem request)
     {

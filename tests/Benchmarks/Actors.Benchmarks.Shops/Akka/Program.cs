@@ -32,8 +32,6 @@ else if (builder.Setting("system") == "actors-ordinary")
     AddActors<OrdinaryCart>();
 else if (builder.Setting("system") == "actors-index")
     AddActors<Cart>();
-else if (builder.Setting("system") == "actors-owner")
-    AddActors<OwnerCart>();
 else
     AddActors<PlainCart>();
 Shop.Run<CartItems>(builder, app =>

@@ -9,7 +9,7 @@ using Akka.Hosting;
 
 namespace Actors.SimulatedBank;
 
-/// <summary>Transactions and reads of copies on a few lists. One seed in five has no faults, and no request may fail then.</summary>
+/// <summary>Transactions on a few lists, with one to four groups. One seed in five has no faults, and no request may fail then.</summary>
 public sealed class ListSwarm
 {
     public const string Shape = "--Shape=lists";
@@ -19,7 +19,6 @@ public sealed class ListSwarm
     private readonly Random _random;
     private readonly VisitDraws _draws;
     private readonly ListHistory _history = new();
-    private readonly List<Task> _calls = [];
     private readonly bool _isCalm;
     private TaskCompletionSource<SimulatedNode>? _committing;
 
@@ -31,21 +30,17 @@ public sealed class ListSwarm
         _draws = new VisitDraws(_random);
         _isCalm = _random.Next(5) == 0;
         var groups = $"akka.persistence.journal.replicated.groups = {_random.GetItems([1, 1, 2, 4], 1)[0]}";
-        var electionTimeout = TimeSpan.FromMilliseconds(_random.GetItems([150, 300], 1)[0]);        // a short one ends within a lease
         cluster.Log(groups);
         cluster.FaultKinds = [.. cluster.FaultKinds, FaultKind.Partition, FaultKind.DiskStall, FaultKind.BlockedPool];
         cluster.ConfigureServices = services =>
         {
             var instances = services.Select(service => service.ImplementationInstance).ToList();
             var node = instances.OfType<SimulatedNode>().Single();
-            instances.OfType<ActorsBuilder>().Single().ConfigureAkka(akka => akka.AddHocon(groups, HoconAddMode.Prepend))
-                .ConfigureJournal(journal => journal with { ElectionTimeout = electionTimeout });
+            instances.OfType<ActorsBuilder>().Single().ConfigureAkka(akka => akka.AddHocon(groups, HoconAddMode.Prepend));
             services.AddSingleton<Action>(() => _committing?.TrySetResult(node));
             services.AddSingleton(_witness).AddSingleton<ILoggerProvider, InvariantWatch>();
         };
     }
-
-    private SimulatedNode AnyNode => _cluster.Nodes[_random.Next(_cluster.Nodes.Count)];
 
     public static async Task RunAsync(SimulatedCluster cluster)
     {
@@ -70,69 +65,24 @@ public sealed class ListSwarm
 
     private async Task LoadAsync()
     {
-        await _cluster.StartAsync(faults: _isCalm ? 0 : _random.Next(0, 2), nodes: _random.Next(8) == 0 ? 5 : 3);
-        if (!_isCalm && _cluster.HasVirtualTime)
-            _ = _cluster.InjectAsync(FaultKind.ClockDrift, TimeSpan.FromSeconds(10), _cluster.Nodes);
+        await _cluster.StartAsync(faults: _isCalm ? 0 : _random.Next(0, 3));
         var strikes = _isCalm ? Task.CompletedTask : StrikeCommitsAsync();
-        var transactions = TransactAsync(strikes);
-        await Task.WhenAll(strikes, transactions, GlanceAsync(_random.GetItems([.. VisitDraws.Names], 1)[0], transactions));
-        await Task.WhenAll(_calls);
-    }
-
-    private async Task TransactAsync(Task strikes)
-    {
-        for (var bursts = 0; _cluster.HasFaults || !strikes.IsCompleted || bursts < 10; bursts++)
+        List<Task> calls = [];
+        for (; _cluster.HasFaults || !strikes.IsCompleted || calls.Count < 60; await Task.Delay(_random.Next(800)))
         {
-            await Task.Delay(_random.Next(1_000));
             for (var burst = _random.Next(1, 7); burst > 0; burst--)
-            {
-                var (root, manner) = _draws.Next();
-                _calls.Add(CallAsync(AnyNode, root, manner));
-            }
-        }
-    }
-
-    // A node loads a copy after a few reads. Some of these fall between a write's entry and its commit.
-    private async Task GlanceAsync(string busy, Task until)
-    {
-        for (; !until.IsCompleted; await Task.Delay(_random.Next(600)))
-        {
-            var list = _random.Next(2) == 0 ? busy : VisitDraws.Quiet;
-            if (list != busy && _random.Next(2) == 0)
-                _calls.Add(CallAsync(AnyNode, _draws.QuietWrite(), Manner.Plain));
-            await Task.Delay(_random.Next(8));
-            Glance(AnyNode, list, times: 7);
-        }
-    }
-
-    private void Glance(SimulatedNode node, string list, int times = 1) =>
-        _calls.AddRange(Enumerable.Range(0, times).Select(_ => CallAsync(node, new Visit(list, Number: 0, []), Manner.Glance)));
-
-    // The first node leads the journal at the start. The others write as soon as they can, while it still reads.
-    private async Task IsolatePrimaryAsync()
-    {
-        var primary = _cluster.Nodes[0];
-        for (var round = 0; round < 6; round++)
-        {
-            Glance(primary, VisitDraws.Quiet, times: 3);
-            await Task.Delay(60);
+                calls.Add(CallAsync(_cluster.Nodes[_random.Next(_cluster.Nodes.Count)]));
         }
 
-        var fault = _cluster.InjectAsync(FaultKind.Isolate, TimeSpan.FromMilliseconds(_random.Next(1_000, 2_000)), primary);
-        _calls.Add(CallAsync(_cluster.Nodes[1], _draws.QuietWrite(), Manner.Plain));
-        for (; !fault.IsCompleted; await Task.Delay(40))
-            Glance(primary, VisitDraws.Quiet);
+        await Task.WhenAll([strikes, .. calls]);
     }
 
     // A drawn fault seldom falls between the steps of one commit.
     private async Task StrikeCommitsAsync()
     {
-        var isolatesPrimary = _random.Next(3) == 0;
-        if (isolatesPrimary)
-            await IsolatePrimaryAsync();
-        for (var strikes = isolatesPrimary ? 1 : 2; strikes > 0; strikes--)
+        for (var strikes = 0; strikes < 2; strikes++)
         {
-            await Task.Delay(_random.Next(500, 2_500));
+            await Task.Delay(_random.Next(1_000, 4_000));
             _committing = new TaskCompletionSource<SimulatedNode>(TaskCreationOptions.RunContinuationsAsynchronously);
             var root = await _committing.Task.WaitAsync(TimeSpan.FromMinutes(2));
             await Task.Delay(_random.Next(25));
@@ -141,8 +91,9 @@ public sealed class ListSwarm
         }
     }
 
-    private async Task CallAsync(SimulatedNode node, Visit root, Manner manner)
+    private async Task CallAsync(SimulatedNode node)
     {
+        var (root, manner) = _draws.Next();
         var end = _history.Begin(root);
         try
         {
@@ -169,7 +120,7 @@ public sealed class ListSwarm
         if (await CountOpenRunsAsync(services) is > 0 and var open)
             throw new PropertyException("Nothing Stays Held", $"{open} runs have intents or a decision");
         Dictionary<string, int[]> lists = [];
-        foreach (var name in VisitDraws.AllNames)
+        foreach (var name in VisitDraws.Names.Append(Lists.Copies))
             lists[name] = [.. (await services.GetRequiredService<Lists>()[name].Ask(new ShowNumbers())).Numbers];
         _history.Check(lists);
         _cluster.Log($"{_history.Answered} of {_history.Count} requests have their sights");

@@ -26,9 +26,6 @@ public sealed record Visit(string List, int Number, Visit[] Below) : IRequest<Si
 /// <summary>A timer runs the transaction.</summary>
 [Name("list-plan")] public sealed record Plan(Visit Root) : IRequest<Sights>;
 
-/// <summary>A copy may answer it.</summary>
-[Name("list-glance")] public sealed record Glance(string List) : IRequest<Sights>;
-
 [Name("list-show")] public sealed record ShowNumbers : IRequest<FixedNumbers>;
 
 /// <summary>A list before a visit.</summary>
@@ -68,7 +65,6 @@ public sealed class Lists(Entities<FixedList> fixedLists, Entities<MutableList> 
     public Task<Sights> RunAsync(Visit root, Manner manner) => manner switch
     {
         Manner.Plain => this[root.List].Ask(root),
-        Manner.Glance => this[root.List].Ask(new Glance(root.List)),
         Manner.Timer => this[root.List].Ask(new Plan(root)),
         _ => this[root.List].Ask(new Transact(root)),
     };
@@ -81,12 +77,11 @@ public enum Manner
     /// <summary>A request without the mark, which visits only its own list.</summary>
     Plain,
     Timer,
-    Glance,
 }
 
 public abstract class NumberList<TState>(Lists lists) : Entity<TState>.WithEvents<Added>,
     IHandlesAsync<Visit, Sights>, IHandlesAsync<Transact, Sights>, IHandles<Plan, Sights>, IHandles<ShowNumbers, FixedNumbers>,
-    IHandles<Glance, Sights>, IHandles<Added> where TState : notnull
+    IHandles<Added> where TState : notnull
 {
     protected abstract IReadOnlyList<int> Numbers { get; }
 
@@ -102,7 +97,7 @@ public abstract class NumberList<TState>(Lists lists) : Entity<TState>.WithEvent
 
     public async Task<Sights> HandleAsync(Visit request)
     {
-        List<Sight> sights = [SightOf(request.List, request.Number)];
+        List<Sight> sights = [new(request.List, Numbers.Count, Sight.HashOf(Numbers), Cents, request.Number)];
         if (request.Number != 0)
         {
             Record(new Added(request.Number, request.Cents));
@@ -124,12 +119,7 @@ public abstract class NumberList<TState>(Lists lists) : Entity<TState>.WithEvent
 
     public FixedNumbers Handle(ShowNumbers request) => new([.. Numbers], Cents);
 
-    [ReadsOnly]
-    public Sights Handle(Glance request) => new([SightOf(request.List, number: 0)]);
-
     public void Handle(Added message) => Record(message);
-
-    private Sight SightOf(string list, int number) => new(list, Numbers.Count, Sight.HashOf(Numbers), Cents, number);
 
     private async Task<Sight[]> AskAsync(Visit visit)
     {

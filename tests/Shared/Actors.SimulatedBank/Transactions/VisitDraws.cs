@@ -9,11 +9,6 @@ public sealed class VisitDraws(Random random)
 
     public static IReadOnlyList<string> Names { get; } = ["f1", "f2", "f3", "f4", "m1", "m2", "m3"];
 
-    public static string Quiet => "f-quiet";
-
-    /// <summary>The lists that a check needs.</summary>
-    public static IEnumerable<string> AllNames => [.. Names, Quiet, Lists.Copies];
-
     public (Visit Root, Manner Manner) Next() => random.Next(12) switch
     {
         0 => (new Visit("auditor", Number: 0, [.. Names.Select(name => new Visit(name, Number: 0, []))]), Manner.Transaction),
@@ -22,9 +17,6 @@ public sealed class VisitDraws(Random random)
         4 or 5 => (Skewed(), Manner.Transaction),
         _ => (Balanced(refuses: random.Next(10) == 0), Manner.Transaction),
     };
-
-    /// <summary>A write to the <see cref="Quiet"/> list, which no transaction visits.</summary>
-    public Visit QuietWrite() => new(Quiet, ++_numbers, []);
 
     private string AnyOf(IEnumerable<string> names) => random.GetItems([.. names], 1)[0];
 

@@ -9,6 +9,7 @@ internal static class TemplateProjection
     {
         File.WriteAllText(Path.Combine(project, "Tally.cs"), $$"""
             using Actors;
+            using Actors.Replication;
             using Actors.Typed;
 
             namespace {{ownNamespace}};

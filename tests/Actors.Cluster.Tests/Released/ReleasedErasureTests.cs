@@ -73,23 +73,12 @@ public sealed class ReleasedErasureTests(ITestOutputHelper output) : IDisposable
         const int LastLines = 4;
         await BecomesAsync($"{(Members * _lines.Count) + LastLines}", () => RequestAsync(HttpMethod.Get, "/lines"));
         await BecomesAsync("""["back by bob", "back again by bob"]""", () => RequestAsync(HttpMethod.Get, $"/authors/{erased}"));
-        await BecomesAsync($"{_lines.Count}", async () => (await AuthorsAsync(kept)).Length);
-        var authors = await AuthorsAsync(kept);
-        Assert.Equal(["old by nobody", "old again by nobody", "waiting by nobody"], authors[..3]);
-        Assert.Equal(["new by eve", "new again by eve"], authors[^2..]);
-
-        // Only an upgraded member stores the context, and until the end only with the events of the request itself.
-        string[] all = [.. (await Task.WhenAll(Ids.Select(AuthorsAsync))).SelectMany(lines => lines)];
-        foreach (var text in (string[])["below-the-level", "beside-a-client"])
-        {
-            Assert.Contains($"{text} by eve", all);
-            Assert.DoesNotContain($"{text} again by eve", all);
-        }
+        string[] authors = ["old by nobody", "old again by nobody", "waiting by nobody", "new by eve", "new again by eve"];
+        foreach (var id in Ids.Where(id => id != erased))
+            await BecomesAsync(JsonSerializer.Serialize(authors), () => RequestAsync(HttpMethod.Get, $"/authors/{id}"));
     }
 
     private async Task<string> BacklogAsync(string id) => (await _club.RunAsync($"backlog --entity members {id}").SucceedsAsync()).Output;
-
-    private async Task<string[]> AuthorsAsync(string id) => (await RequestAsync(HttpMethod.Get, $"/authors/{id}")).Deserialize<string[]>()!;
 
     private Task RequireLinesAsync(string id, List<string> lines) =>
         BecomesAsync(JsonSerializer.Serialize(new { lines }), () => RequestAsync(HttpMethod.Get, $"/members/{id}"));

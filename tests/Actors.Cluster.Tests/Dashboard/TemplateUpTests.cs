@@ -36,11 +36,13 @@ public sealed class TemplateUpTests(ITestOutputHelper output) : IDisposable
         var owner = int.Parse(Regex.Match(note, @"on n(\d)").Groups[1].Value, CultureInfo.InvariantCulture);
         var caller = (owner % 3) + 1;
 
-        await page.Button($"Pause: n{owner}").ClickAsync();
-        await Expect(page.StateOf($"n{owner}")).ToHaveTextAsync("paused");
+        // The page may show the pause only after the failover, so the caller does not wait for that.
+        await page.RunAndWaitForResponseAsync(() => page.Button($"Pause: n{owner}").ClickAsync(), new Regex("do=pause"));
         var clock = Stopwatch.StartNew();
+        var shown = ShowsPauseAsync();
         Assert.Equal(200, (await SendAsync(caller, HttpMethod.Put, "/carts/ann/milk")).Status);
         output.WriteLine($"the caller has waited {clock.Elapsed}");
+        await shown;
 
         await Expect(page.Locator("#entity-note")).ToContainTextAsync($"This may be old, because n{owner} has not answered");
         await Expect(page.Locator("#events")).ToContainTextAsync($"n{owner} was paused.");
@@ -59,6 +61,12 @@ public sealed class TemplateUpTests(ITestOutputHelper output) : IDisposable
         await page.KeepPictureAsync("degraded");
         await page.ClickAsync("#checks >> text=Show projections");
         await Expect(page.Locator("#slices >> text=no poison")).ToBeInViewportAsync();
+
+        async Task ShowsPauseAsync()
+        {
+            await Expect(page.StateOf($"n{owner}")).ToHaveTextAsync("paused");
+            output.WriteLine($"the page shows the pause after {clock.Elapsed}");
+        }
     });
 
     [LongFact]

@@ -211,7 +211,7 @@ internal abstract partial class Replica
             case PrepareToStop: BeginStop(); break;
             case StoreAndStop: _owesLastFlush = true; break;
 
-            // It has woken an idle group, whose heartbeats then carry the higher levels.
+            // This message only wakes an idle group, so that its heartbeats carry the higher levels.
             case ContractGateOpened: break;
 
             // Heartbeats, elections, views and catch-ups.

@@ -87,6 +87,7 @@ public sealed partial class SnippetTests
         "docs/develop/persistence.md",
         "Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Akka.Persistence "
         + "Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
+    [InlineData("docs/develop/payments.md")]
     [InlineData("docs/develop/personal-data.md", "Microsoft.AspNetCore.Builder")]
     [InlineData("docs/develop/projections.md", ForProjections, Given + GivenOrder)]
     [InlineData("docs/develop/requests.md", "Akka.Persistence")]

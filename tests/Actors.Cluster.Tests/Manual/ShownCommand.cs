@@ -9,8 +9,8 @@ internal sealed partial record ShownCommand(string Line, string Output)
     private const string More = "...";
 
     /// <summary>The commands of a page, in order. A sentence "With `actors up ...`:" is a command too.</summary>
-    public static List<ShownCommand> AllOf(string page) =>
-        [.. Shown().Matches(page).Select(match => new ShownCommand(match.Groups["line"].Value, match.Groups["output"].Value))];
+    /// <remarks>So is a block of C# after "Create `FILE`:", and a diff after a sentence that ends with "`FILE`:".</remarks>
+    public static List<ShownCommand> AllOf(string page) => [.. Shown().Matches(page).Select(match => Of(match.Groups))];
 
     /// <summary>The id of the first distribution in a text. Empty for none.</summary>
     public static string IdIn(string text) => Id().Match(text).Value;
@@ -22,6 +22,29 @@ internal sealed partial record ShownCommand(string Line, string Output)
         var isPart = shown.RemoveAll(line => line == More) > 0;
         return shown.TrueForAll(left.Remove) && (isPart || left.Count == 0);
     }
+
+    private static ShownCommand Of(GroupCollection parts)
+    {
+        var file = parts["file"].Value;
+        if (parts["code"].Success)
+            return new ShownCommand($"printf %s {Quoted(parts["code"].Value)} >{file}", Output: "");
+        if (parts["diff"].Success)
+            return new ShownCommand(Edit(file, parts["diff"].Value), Output: "");
+        return new ShownCommand(parts["line"].Value, parts["output"].Value);
+    }
+
+    /// <summary>A command that applies a diff of one piece. It fails if the file lacks the old lines.</summary>
+    private static string Edit(string file, string diff)
+    {
+        var variables = $"text=$(<{file}) old={Quoted(Side(without: '+'))} new={Quoted(Side(without: '-'))}";
+        return $$"""{{variables}}; [[ $text == *"$old"* ]] && printf '%s\n' "${text/"$old"/"$new"}" >{{file}}""";
+
+        string Side(char without) => string.Join('\n', diff.TrimEnd('\n').Split('\n')
+            .Where(line => !line.StartsWith(without))
+            .Select(line => line.Length == 0 ? line : line[1..]));
+    }
+
+    private static string Quoted(string text) => $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
     private static List<string> Lines(string text) =>
         [.. text.Split('\n').Select(Words).Where(line => line.Length > 0)];
@@ -36,7 +59,9 @@ internal sealed partial record ShownCommand(string Line, string Output)
     [GeneratedRegex(@"(?<=\d\.\d+\.\d+)(-dev[\w.]*)?\+\w{7}")]
     private static partial Regex Build();
 
-    [GeneratedRegex(@"(?m)^\$ (?<line>.+)\n(?<output>(?:(?!\$ |```).*\n)*)|With `(?<line>actors up[^`]*)`:$")]
+    [GeneratedRegex(@"(?m)^\$ (?<line>.+)\n(?<output>(?:(?!\$ |```).*\n)*)|With `(?<line>actors up[^`]*)`:$"
+        + @"|Create `(?<file>[\w.]+)`:\n\n```csharp\n(?<code>(?:(?!```).*\n)*)"
+        + @"|`(?<file>[\w.]+)`:\n\n```diff\n(?<diff>(?:(?!```).*\n)*)")]
     private static partial Regex Shown();
 
     [GeneratedRegex(@"\bd\w{9}(?=\.edge\.localhost)")]

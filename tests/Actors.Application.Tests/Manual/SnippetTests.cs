@@ -75,7 +75,9 @@ public sealed partial class SnippetTests
     [InlineData("docs/start/from-sql.md", "Npgsql")]
     [InlineData("docs/develop/changing-your-code.md", "Actors.Persistence.Projections")]
     [InlineData("docs/develop/client-nodes.md")]
-    [InlineData("docs/develop/embedding.md", "Actors.Hosting.Http Microsoft.AspNetCore.Builder")]
+    [InlineData(
+        "docs/develop/embedding.md",
+        "Actors.Hosting.Http Microsoft.AspNetCore.Builder Microsoft.AspNetCore.DataProtection.Repositories System.Xml.Linq")]
     [InlineData("docs/develop/entities.md", "Xunit")]
     [InlineData("docs/develop/front-ends.md")]
     [InlineData("docs/develop/indexes.md", "Microsoft.AspNetCore.Builder Xunit")]

@@ -74,6 +74,19 @@ public sealed class FailurePageTests(ITestOutputHelper output) : IDisposable
         });
     });
 
+    [Fact]
+    public Task The_nodes_can_send_each_message_of_their_exchange_of_histories() => RealUp.WithAsync(output, async (up, folder) =>
+    {
+        await up.WholeAsync();
+
+        await up.CommandAsync("restart", "--rolling").SucceedsAsync();
+        await up.EndAsync(Signal.Terminate);
+
+        var logs = Directory.GetFiles(folder.File("data"), "n*.log");
+        Assert.Equal(3, logs.Length);
+        Assert.DoesNotContain(logs.SelectMany(File.ReadLines), line => line.Contains("Serialization failed", StringComparison.Ordinal));
+    });
+
     [SkippableFact]
     public Task A_page_at_localhost_outlives_its_node_keeps_the_focus_and_is_old_without_nodes() => WithAsync(async (up, browser) =>
     {

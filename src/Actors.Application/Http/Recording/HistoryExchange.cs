@@ -11,6 +11,9 @@ internal sealed class HistoryExchange(Lazy<HostedDiskNode> host, Recorder record
 {
     public const string Name = "replication-history";
 
+    /// <summary>A text, because Akka has only its JSON serializer for a <see cref="bool"/>, and a node may refuse that one.</summary>
+    private const string Confirmation = "merged";
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     /// <summary>The last own event that each node has confirmed.</summary>
@@ -44,7 +47,7 @@ internal sealed class HistoryExchange(Lazy<HostedDiskNode> host, Recorder record
     private static async Task<bool> SendAsync(IActorRef peer, byte[] events)
     {
         var identity = await peer.Ask<ActorIdentity>(new Identify(null), Interval).ConfigureAwait(false);
-        return identity.Subject is not null && await peer.Ask<bool>(events, Interval).ConfigureAwait(false);
+        return identity.Subject is not null && await peer.Ask<string>(events, Interval).ConfigureAwait(false) is Confirmation;
     }
 
     private void OnTick()
@@ -72,7 +75,7 @@ internal sealed class HistoryExchange(Lazy<HostedDiskNode> host, Recorder record
     private void OnEvents(byte[] packed)
     {
         recorder.History.Merge(PackedJson.Unpack<List<Event>>(packed) ?? []);
-        Sender.Tell(true);
+        Sender.Tell(Confirmation);
     }
 
     private sealed class Tick : INoSerializationVerificationNeeded, Akka.Event.IDeadLetterSuppression

@@ -465,6 +465,7 @@ internal sealed class JournalMachine
             if (lookupsLeft-- == 0)
             {
                 seen = place - 1;
+                prefetch?.ReadAhead(tag, slice, seen, to);
                 break;
             }
 

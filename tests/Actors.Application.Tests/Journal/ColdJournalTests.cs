@@ -52,6 +52,29 @@ public sealed class ColdJournalTests
     }
 
     [Theory]
+    [InlineData(10)]
+    [InlineData(2_000)]
+    public async Task Only_the_first_page_of_a_query_waits_for_its_events(int eventBytes)
+    {
+        const int Events = 1_000;
+        _group.RaiseLevel(JournalMachine.SixthLevel);
+        for (var id = 0; id < Events; id++)
+            await _journal.WriteAsync($"{id}", 1, [(new byte[eventBytes], [])]);
+        _group.IsCold = true;
+        await _journal.ReadAllAsync("", 0, 0);      // empties the cache
+        _group.ReadsAhead = true;
+        var (_, _, seen) = await _journal.ReadAllAsync("", 0, long.MaxValue);
+        var ofFirstPage = _group.PrefetchedRows;
+
+        while (seen < Events / 2)
+            (_, _, seen) = await _journal.ReadAllAsync("", seen, long.MaxValue);
+
+        var rowsOfList = 2 * Events / EventLists.BlockPlaces;
+        Assert.InRange(_group.PrefetchedRows - ofFirstPage, 0, rowsOfList);
+        Assert.Equal(0, _group.MissedRows);
+    }
+
+    [Theory]
     [InlineData(false, 4)]
     [InlineData(true, 8)]
     public void With_slow_syncs_a_few_writes_wait_for_no_other(bool syncsSlowly, int commands)

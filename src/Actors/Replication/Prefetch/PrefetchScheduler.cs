@@ -67,8 +67,10 @@ internal sealed class PrefetchScheduler(SyncTimes syncs, IClock clock) : Untyped
     {
         Count(m.Work, -1);
         _idle.Push(Sender);
-        m.Work.Job.Open += m.Forks.Count;
-        m.Forks.ForEach(fork => _forks.Enqueue(m.Work with { Prefetch = fork }));
+        if (m.Work.IsAwaited)
+            m.Work.Job.Open += m.Rows.Forks.Count;
+        m.Rows.Ahead.ForEach(next => _forks.Enqueue(m.Work with { Prefetch = next, IsAwaited = false }));
+        m.Rows.Forks.ForEach(fork => _forks.Enqueue(m.Work with { Prefetch = fork }));
         End(m.Work);
     }
 
@@ -81,6 +83,8 @@ internal sealed class PrefetchScheduler(SyncTimes syncs, IClock clock) : Untyped
 
     private static void End(Work work)
     {
+        if (!work.IsAwaited)
+            return;
         if (--work.Job.Open == 0)
             work.Job.Order.ReplyTo.Tell(work.Job.Order.Completion, ActorRefs.NoSender);
     }
@@ -93,16 +97,16 @@ internal sealed class PrefetchScheduler(SyncTimes syncs, IClock clock) : Untyped
         public int Open { get; set; } = 1;
     }
 
-    private sealed record Work(Job Job, Prefetch Prefetch) : INoSerializationVerificationNeeded;
+    private sealed record Work(Job Job, Prefetch Prefetch, bool IsAwaited = true) : INoSerializationVerificationNeeded;
 
-    private sealed record Done(Work Work, List<Prefetch> Forks) : INoSerializationVerificationNeeded;
+    private sealed record Done(Work Work, StoredRows Rows) : INoSerializationVerificationNeeded;
 
     private sealed class Reader : UntypedActor
     {
         protected override void OnReceive(object message)
         {
             var work = (Work)message;
-            var rows = work.Job.Order.Rows with { Forks = [] };
+            var rows = work.Job.Order.Rows with { Forks = [], Ahead = [] };
             try
             {
                 work.Prefetch(rows);
@@ -112,7 +116,7 @@ internal sealed class PrefetchScheduler(SyncTimes syncs, IClock clock) : Untyped
                 // A flush may have changed the rows meanwhile. The query itself will meet each real fault again.
             }
 
-            Sender.Tell(new Done(work, rows.Forks), Self);
+            Sender.Tell(new Done(work, rows), Self);
         }
     }
 }

@@ -8,6 +8,9 @@ internal sealed record StoredRows(IStore Store, StateKeys Keys, ReadTimer Timer,
     /// <summary>Gets the reads that need not wait for each other. Other threads run them afterwards.</summary>
     public List<Prefetch> Forks { get; init; } = [];
 
+    /// <summary>Gets prefetches of the query that will probably come next. No answer waits for them, or for their forks.</summary>
+    public List<Prefetch> Ahead { get; init; } = [];
+
     public byte[]? Get(ReadOnlySpan<byte> key) => Timer.Get(Store, Full(key), endsWhenCold: false);
 
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(byte[] from, byte[]? to)

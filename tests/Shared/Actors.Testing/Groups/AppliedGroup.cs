@@ -41,6 +41,9 @@ internal sealed class AppliedGroup : IReplicatedGroup
     /// <summary>True lets each query that can have a prefetch find all rows in the store, and none in its cache.</summary>
     public bool IsCold { get; set; }
 
+    /// <summary>True lets a cold query find what the one before has read ahead.</summary>
+    public bool ReadsAhead { get; set; }
+
     /// <summary>The rows that prefetches have read.</summary>
     public int PrefetchedRows { get; private set; }
 
@@ -117,16 +120,25 @@ internal sealed class AppliedGroup : IReplicatedGroup
 
         var prefetch = machine.PrefetchOf(query, _space);
         var rows = _space.StoredRows(new ReadTimer(Timing.SystemClock.Instance));
-        _store.EmptyCache();
-        prefetch(rows);
-        rows.Forks.ForEach(fork => fork(rows));
+        if (!ReadsAhead)
+            _store.EmptyCache();
+        var cached = _store.Misses;
+        RunWithForks(prefetch, rows);
         var prefetched = _store.Misses;
         _space.IsPrefetched = true;
         var answer = _applier.Query(query);
         _space.IsPrefetched = false;
-        PrefetchedRows += prefetched;
+        PrefetchedRows += prefetched - cached;
         MissedRows += _store.Misses - prefetched;
+        foreach (var next in ReadsAhead ? rows.Ahead : [])
+            RunWithForks(next, rows with { Forks = [], Ahead = [] });
         return answer;
+    }
+
+    private static void RunWithForks(Prefetch prefetch, StoredRows rows)
+    {
+        prefetch(rows);
+        rows.Forks.ForEach(fork => fork(rows));
     }
 
     private T Locked<T>(Func<T> request)

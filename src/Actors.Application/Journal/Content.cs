@@ -28,6 +28,19 @@ internal sealed record EventRecord(Content Content, IReadOnlyList<string> Tags)
 {
     public static EventRecord Read(ref ByteReader reader) => new(Content.Read(ref reader), ByteReader.Array(ref reader, 4, (ref ByteReader r) => r.Text()));
 
+    /// <summary>Looks at a record without decoding it.</summary>
+    public static bool HasTag(ref ByteReader record, ReadOnlySpan<byte> tag)
+    {
+        Content.Read(ref record);
+        for (var left = record.Int32(); left > 0; left--)
+        {
+            if (record.Block().Span.SequenceEqual(tag))
+                return true;
+        }
+
+        return false;
+    }
+
     public void Write(ByteWriter writer)
     {
         Content.Write(writer);

@@ -25,11 +25,11 @@ internal readonly record struct IdRecord(long Highest, long Deleted, long Remove
     /// <inheritdoc cref="Import.IdSummary.EventSum"/>
     public long ImportedEventSum { get; init; }
 
-    public static IdRecord? Of(IStateReader state, ReadOnlySpan<byte> id)
+    public static IdRecord? Of(IStateReader state, ReadOnlySpan<byte> id) => state.Get(JournalKeys.Id(id)) is { } row ? Decode(row) : null;
+
+    public static IdRecord Decode(byte[] row)
     {
-        if (state.Get(JournalKeys.Id(id)) is not { } bytes)
-            return null;
-        var reader = new ByteReader(bytes);
+        var reader = new ByteReader(row);
         return new IdRecord(reader.Int64(), reader.Int64(), reader.Int64(), reader.Int64())
         {
             WrittenAt = reader.Remaining > 0 ? reader.Int64() : 0,

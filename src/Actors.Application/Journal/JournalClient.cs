@@ -276,7 +276,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
         return new EventPage(events, next);
     }
 
-    private static StoredEvent ReadEvent(string id, ref ByteReader reader)
+    public static StoredEvent ReadEvent(string id, ref ByteReader reader)
     {
         var number = reader.Int64();
         var stored = new ByteReader(reader.Block());

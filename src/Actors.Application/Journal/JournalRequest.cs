@@ -88,6 +88,8 @@ internal enum JournalRequest : byte
     ReadUpkeep = 83,
     ReadErasures = 84,
     ReadLastErasures = 85,
+    CountEvents = 86,
+    ScanEvents = 87,
     ReadIndex = 90,
     ReadTransactions = 91,
 }

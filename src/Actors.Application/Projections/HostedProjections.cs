@@ -47,7 +47,7 @@ internal sealed class HostedProjections(
         }
 
         var projection = Create<T>();
-        var ofEntities = projection is IEntityProjection typed ? decoderOf(source, typed.Entity) : null;
+        var ofEntities = ProjectionForm.Of(typeof(T)).Entity is { } entity ? decoderOf(source, entity) : null;
         var worker = new ProjectionWorker(new ProjectionParts
         {
             Name = name,

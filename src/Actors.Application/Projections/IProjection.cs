@@ -11,24 +11,19 @@ namespace Actors.Persistence.Projections;
 public interface IProjection
 {
     /// <param name="group">The group of a state machine, or else the group <c>projections</c>.</param>
-    internal IProjectionTarget TargetIn(IReplicatedGroup group);
+    /// <remarks>If the generic interfaces implemented it, a class with two of them would get a compiler error about this member.</remarks>
+    internal IProjectionTarget TargetIn(IReplicatedGroup group) => ProjectionForm.Of(GetType()).MachineTargetOf(this, group);
 }
 
 /// <summary>A projection that gets the events of one class of entities, and hears of their erasures.</summary>
-public interface IEntityProjection : IProjection
-{
-    internal Type Entity { get; }
-}
+public interface IEntityProjection : IProjection;
 
 /// <summary>Lets a <see cref="StateMachine{TCommand, TReply}"/> get a command for each event, exactly once.</summary>
-[SuppressMessage("Design", "CA1033:Interface methods should be callable by child types", Justification = "The method is internal.")]
 public interface IProjection<TCommand> : IProjection where TCommand : class
 {
     /// <summary>The command for an event, or null to pass over it. This runs outside of the group, so it cannot use the state.</summary>
     /// <remarks>An event's commands must fit into <c>max-command-bytes</c>. Those of a batch share one <c>Context.Index</c>.</remarks>
     TCommand? CommandOf(EventEnvelope envelope);
-
-    IProjectionTarget IProjection.TargetIn(IReplicatedGroup group) => MachineTarget.Of(this, group, CommandOf);
 }
 
 /// <summary>Changes an SQL database exactly once for each event. The offset is in its table <c>actors_projections</c>.</summary>

@@ -4,7 +4,6 @@ using Actors.Membership;
 using Actors.Persistence.Members;
 using Actors.Replication;
 using Actors.Typed;
-using Actors.Typed.RoundTrips;
 using Akka.Configuration;
 using Akka.Hosting;
 
@@ -14,7 +13,6 @@ namespace Actors.Persistence.Projections;
 internal sealed class ProjectionFeature<T> : NodeFeature, IDeclaresProjection where T : class, IProjection
 {
     private static readonly Type[] Senders = [typeof(MessagingStateMachine<,>), typeof(StateMachine<,,>), typeof(AtLeastOnceProjection)];
-    private static readonly Type[] OfEntities = [typeof(IProjection<,>), typeof(DatabaseProjection<>), typeof(AtLeastOnceProjection<>)];
 
     public ProjectionFeature(string name, Source source, ProjectionSettings? settings)
     {
@@ -29,6 +27,10 @@ internal sealed class ProjectionFeature<T> : NodeFeature, IDeclaresProjection wh
         settings = (settings ?? new ProjectionSettings()).Validated(name);
         if (settings.ReadsErasures && source.TagName.Length > 0)
             throw new ConfigurationException($"projection '{name}': an erasure has no tag, so leave out the source or ReadsErasures");
+
+        // A rebuild without messages knows by places which events have sent theirs, and a scan follows no places.
+        if (settings.Order is EventOrder.PerId && CanSend && typeof(T).IsAssignableTo(typeof(IStateMachine)))
+            throw new ConfigurationException($"projection '{name}': a state machine with messages or effects needs Order = Commits");
         Source = source;
         ReadsErasures = settings.ReadsErasures || Entity is not null;
         Steps = [StartStep.In(NodeStage.Application, parts => parts.Projections.Start<T>(name, NameInCode ?? name, source, settings))];
@@ -45,8 +47,7 @@ internal sealed class ProjectionFeature<T> : NodeFeature, IDeclaresProjection wh
 
     public Source Source { get; }
 
-    public Type? Entity { get; } = typeof(T).GetInterfaces().Concat(StateFields.WithBases(typeof(T)))
-        .FirstOrDefault(type => type.IsGenericType && OfEntities.Contains(type.GetGenericTypeDefinition()))?.GenericTypeArguments[0];
+    public Type? Entity { get; } = ProjectionForm.Of(typeof(T)).Entity;
 
     public bool ReadsErasures { get; }
 

@@ -29,6 +29,17 @@ public enum StartFrom
     Now = 1,
 }
 
+/// <summary>The order of events on which a projection relies.</summary>
+public enum EventOrder
+{
+    /// <summary>The events of each group of the journal come in the order of their commits.</summary>
+    Commits = 0,
+
+    /// <summary>Only the events of each persistence id are in order. So a new or rebuilt projection reads one id after the other.</summary>
+    /// <remarks>That needs no random reads. Meanwhile <c>EventEnvelope.Offset</c> stands still, and the lag is unknown.</remarks>
+    PerId = 1,
+}
+
 /// <summary>The settings of a projection.</summary>
 public sealed record ProjectionSettings
 {
@@ -52,6 +63,9 @@ public sealed record ProjectionSettings
     /// <summary>Where a new projection begins. Default <see cref="StartFrom.Beginning"/>.</summary>
     public StartFrom StartFrom { get; init; }
 
+    /// <summary>Default <see cref="EventOrder.Commits"/>, which a state machine with messages or effects must keep.</summary>
+    public EventOrder Order { get; init; }
+
     /// <summary>True lets it continue without events that were deleted before it read them. By default, it stops for an operator.</summary>
     public bool AcceptGaps { get; init; }
 
@@ -69,6 +83,7 @@ public sealed record ProjectionSettings
         Require(RetryAfter > TimeSpan.Zero && RetryAfter <= LongestPause, $"RetryAfter = {RetryAfter} must be above 0 and at most 1 min");
         Require(Enum.IsDefined(OnFailure), $"OnFailure = {OnFailure} must be Stop, Skip or Retry");
         Require(Enum.IsDefined(StartFrom), $"StartFrom = {StartFrom} must be Beginning or Now");
+        Require(Enum.IsDefined(Order), $"Order = {Order} must be Commits or PerId");
         return this;
 
         void Require(bool holds, string line)

@@ -21,6 +21,7 @@ public sealed partial class AkkaSeamTests
         "const BindingFlags Static =", "const BindingFlags Any =", "const BindingFlags Own =", "k__BackingField\", Own)",
         "GetProperty(\"Instance\", Static)", "var fields = type.GetFields(", "GetProperty(\"Count\")", "error.GetType().GetProperty(",
         "connection.GetType().Name", "GetMember(name, MemberTypes.Property", "GetMember(method.Name, MemberTypes.Method",
+        "nameof(TargetOfAllEvents)",
 
         // The checks of code allow calls of these loggers.
         "\"Akka.Event.\", \"Serilog.\"",

@@ -19,6 +19,7 @@ namespace Actors.Museum;
 /// missed any. In half of the runs it stops at each gap until the operator accepts it.
 /// In some runs an event fails only on one node, and its slice must try another one.
 /// In a third of the runs the state machine runs once, with random results. In another third it switches to that.
+/// In half of the runs the projections need order only within an id, so each rebuild begins with a scan.
 /// </summary>
 /// <remarks>It is not in the test kit, because that package does not depend on Akka.Persistence.</remarks>
 internal sealed class ProjectionSwarm
@@ -34,6 +35,7 @@ internal sealed class ProjectionSwarm
     private const string Moved = "an event was handled on another node than the one before";
     private const string Repeated = "an event was handled again";
     private const string Rebuilt = "a projection was rebuilt";
+    private const string Scanning = "a slice has the offset of a scan";
 
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(25), Limit = TimeSpan.FromMinutes(2);
     private static readonly NodeId[] Nodes = [new("n1"), new("n2"), new("n3")];
@@ -50,6 +52,7 @@ internal sealed class ProjectionSwarm
     private readonly DeletionHistory _deletions = new();
     private readonly Dictionary<NodeId, Func<Task>> _ends = [];
     private readonly Dictionary<NodeId, ClusterNode> _nodes = [];      // the latest run of each
+    private readonly Dictionary<NodeId, ProjectionWorker[]> _workers = [];
     private readonly StateHistory _states;
     private readonly Rollout _rollout;
     private readonly bool _switches;
@@ -75,6 +78,7 @@ internal sealed class ProjectionSwarm
             RetryAfter = TimeSpan.FromMilliseconds(50),
             OnFailure = random.Chance(1.0 / 3) ? OnFailure.Retry : OnFailure.Skip,
             AcceptGaps = simulation.RandomFor("gaps").Chance(0.5),
+            Order = simulation.RandomFor("order").Chance(0.5) ? EventOrder.PerId : EventOrder.Commits,
         };
         _expires = random.Chance(1.0 / 3);
         _keepsFor = _expires ? TimeSpan.FromSeconds(random.Next(3)) : TimeSpan.FromHours(1);
@@ -87,7 +91,7 @@ internal sealed class ProjectionSwarm
         simulation.Always(StaysDeleted, () => !_hasLeaked);
         simulation.Always(NoFalseAlarm, () => !_hasFalseAlarm);
         simulation.Always(NoSilentGap, () => !_hasSilentGap);
-        Array.ForEach([Moved, Repeated, Rebuilt, Kept, Missed, Retried, Accepted], simulation.Sometimes);
+        Array.ForEach([Moved, Repeated, Rebuilt, Kept, Missed, Retried, Accepted, Scanning], simulation.Sometimes);
     }
 
     public static Swarm Swarm { get; } = new("projections", Run) { HasMembers = false };
@@ -184,8 +188,9 @@ internal sealed class ProjectionSwarm
         var news = clients.ToDictionary(client => client.Group, client => new JournalNews(client, node.Jobs));
         ProjectionParts[] projections =
             [Project(Names[0], NewModel(), node.Connect(Model)), Project(Names[1], new Mails(this, context.Id, time), control)];
-        foreach (var projection in projections)
-            new ProjectionWorker(projection, node.Jobs).Start();
+        _workers[context.Id] = Array.ConvertAll(projections, projection => new ProjectionWorker(projection, node.Jobs));
+        foreach (var worker in _workers[context.Id])
+            worker.Start();
         foreach (var client in clients)
             KeptEventExpiry.Start(client, _keepsFor, node.Jobs, time);
 
@@ -235,6 +240,8 @@ internal sealed class ProjectionSwarm
 
     private EventEnvelope[] Decode(NodeId node, StoredEvent stored, Offset offset)
     {
+        if (_workers[node].SelectMany(worker => worker.Runs).Any(run => run.Report?.Offset.Contains('/') is true))
+            _simulation.Reached(Scanning);
         if (_settings.OnFailure is OnFailure.Retry && IsOdd(stored.Number) && node == Nodes[0])
         {
             _simulation.Reached(Retried);

@@ -47,6 +47,23 @@ internal static class EventLists
             : Alone(state, tag, after, Math.Min(to, lastAlone)).Concat(InBlocks(state, tag, Math.Max(after, lastAlone), to));
     }
 
+    /// <summary>Counts the events of a list in blocks, from a block on. Returns the block at which the count continues, or null.</summary>
+    public static (long Events, long? NextBlock) Count(IStateReader state, ReadOnlyMemory<byte> tag, long firstBlock)
+    {
+        var last = JournalCounters.Of(state).Events;
+        var end = Removals.EndOfPage(state, tag.Span, firstBlock * BlockPlaces, last);
+        var events = 0L;
+        var stepsLeft = JournalMachine.MaxSteps;
+        foreach (var bitmap in Rows(state, block => JournalKeys.Bitmap(tag.Span, block), firstBlock, end / BlockPlaces))
+        {
+            if (stepsLeft-- == 0)
+                return (events, bitmap.Number);
+            events += long.PopCount(BitsOf(bitmap.Value));
+        }
+
+        return (events, end < last ? (end / BlockPlaces) + 1 : null);
+    }
+
     /// <summary>Puts events of one block into their lists, at free places in any order.</summary>
     public static void Insert(IStateSpace state, IReadOnlyList<(ListedEvent Event, IReadOnlyList<string> Tags)> events)
     {

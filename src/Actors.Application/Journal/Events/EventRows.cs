@@ -53,8 +53,11 @@ internal struct EventRows(IStateReader state, ReadOnlyMemory<byte> id)
         return isAlone ? Alone(number) : InRun(number);
     }
 
-    public ReadOnlyMemory<byte> InRun(long number) =>
-        Find(number) is var (start, end) ? _run.Row.AsMemory((start + HeadBytes)..end) : default;
+    public ReadOnlyMemory<byte> InRun(long number) => InRun(RowOfRun(number), number);
+
+    /// <returns>Empty if the event is not in this row of its run.</returns>
+    public static ReadOnlyMemory<byte> InRun(byte[]? run, long number) =>
+        Find(run ?? [], number) is var (start, end) ? run.AsMemory((start + HeadBytes)..end) : default;
 
     public readonly ReadOnlyMemory<byte> Alone(long number) => state.Get(JournalKeys.Event(id.Span, number));
 
@@ -100,15 +103,22 @@ internal struct EventRows(IStateReader state, ReadOnlyMemory<byte> id)
         }
     }
 
-    private static long RunOf(long number) => (number - 1) / RunEvents;
+    public static long RunOf(long number) => (number - 1) / RunEvents;
 
     private static byte SlotOf(long number) => (byte)((number - 1) % RunEvents);
 
-    private (int Start, int End)? Find(long number)
+    private byte[]? RowOfRun(long number)
     {
         if (_run.Number != RunOf(number))
             _run = (RunOf(number), state.Get(JournalKeys.Run(id.Span, RunOf(number))));
-        for (var (run, start) = (_run.Row ?? [], 0); start < run.Length;)
+        return _run.Row;
+    }
+
+    private (int Start, int End)? Find(long number) => Find(RowOfRun(number) ?? [], number);
+
+    private static (int Start, int End)? Find(byte[] run, long number)
+    {
+        for (var start = 0; start < run.Length;)
         {
             var end = start + HeadBytes + BinaryPrimitives.ReadUInt16LittleEndian(run.AsSpan(start + 1));
             if (run[start] == SlotOf(number))

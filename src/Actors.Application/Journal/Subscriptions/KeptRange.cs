@@ -15,7 +15,11 @@ internal sealed record KeptRange(ReadOnlyMemory<byte> Id, long First, long Last,
 
     /// <summary>The oldest range of an id that a subscription holds; null for none.</summary>
     public static KeptRange? FirstHeldBy(IStateReader state, ReadOnlyMemory<byte> id, long holder) =>
-        From(state, id, number: 0).FirstOrDefault(range => range.Holders.Contains(holder));
+        HeldBy(state, id, holder, number: 0).FirstOrDefault();
+
+    /// <summary>The ranges of an id that a subscription holds, and that end at this number or later.</summary>
+    public static IEnumerable<KeptRange> HeldBy(IStateReader state, ReadOnlyMemory<byte> id, long holder, long number) =>
+        From(state, id, number).Where(range => range.Holders.Contains(holder));
 
     public static bool HasAny(IStateReader state, ReadOnlyMemory<byte> id) => From(state, id, number: 0).Any();
 

@@ -11,7 +11,7 @@ internal sealed class KeptRangeFilter(IStateReader state, List<Subscription> all
     private readonly Dictionary<byte[], long> _removed = new(BytesComparer.Instance);
     private readonly Dictionary<byte[], KeptRange> _ranges = new(BytesComparer.Instance);
 
-    /// <summary>The events must come in the order of their places.</summary>
+    /// <summary>The events of each id must come in their order.</summary>
     public bool Hides(ListedEvent listed)
     {
         var isCopy = !listed.Stored.IsEmpty;

@@ -1,12 +1,14 @@
+using Actors.Replication;
+using Actors.Replication.Operations;
 using Akka.Persistence.Query;
 
 namespace Actors.Persistence.Projections;
 
 /// <summary>Reads the events of a slice from all groups of a journal, a little ahead of their commit.</summary>
-/// <param name="reached">For each group, the place after which the events begin.</param>
+/// <param name="start">The offset after which the events begin.</param>
 /// <param name="gaps">Hears when an event is gone. No later event enters the feed before it has decided.</param>
 internal sealed class EventFeed(
-    ProjectionParts parts, JournalGroups journal, Subscriber subscriber, SlicePlan plan, long[] reached, GapCheck gaps)
+    ProjectionParts parts, JournalGroups journal, Subscriber subscriber, SlicePlan plan, SliceOffset start, GapCheck gaps)
 {
     /// <summary>A feed without news reads again after this time. The news come from one replica, which may be behind or cut off.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
@@ -23,6 +25,8 @@ internal sealed class EventFeed(
     private readonly Queue<PendingEvent> _events = [];
     private readonly long?[] _endSeenAt = new long?[journal.Count];     // for each group, when the last read began that has found its end
     private readonly long?[] _firstEnd = new long?[journal.Count];      // the end that its first read has found, once the feed is there
+    private readonly long[] _reached = [.. start.Places];       // with the scan, the offset of the last event that has entered
+    private ScanPosition? _scan = start.Scan;
     private TaskCompletionSource? _changed;
     private Exception? _failure;
     private long _bytes;
@@ -36,6 +40,8 @@ internal sealed class EventFeed(
             {
                 if (_events.Count == 0)
                     return _failure is null && Array.TrueForAll(_endSeenAt, IsRecent) ? TimeSpan.Zero : null;
+                if (_events.Any(pending => pending.Scan is not null || pending.EndsScan))
+                    return null;
 
                 // A silent group may have events from any time since its end was seen.
                 var silent = _endSeenAt.Where((at, group) => !IsRecent(at) && _events.All(pending => pending.Group != group)).ToList();
@@ -49,8 +55,17 @@ internal sealed class EventFeed(
 
     public void Start(CancellationToken stop)
     {
-        for (var group = 0; group < journal.Count; group++)
-            _ = ReadAsync(group, stop);
+        // An offset has room for one scan. It is finished first, also if the settings have changed.
+        List<int> scanned = start.Scan is { } unfinished ? [unfinished.Group] : [];
+        foreach (var group in Enumerable.Range(0, journal.Count).Where(group => group != start.Scan?.Group))
+        {
+            if (parts.Settings.Order is EventOrder.PerId && start.Places[group] == 0)
+                scanned.Add(group);
+            else
+                _ = ReadAsync(group, stop);
+        }
+
+        _ = ScanAllAsync(scanned, stop);
     }
 
     /// <summary>Waits for the first reads. True when they have found no event.</summary>
@@ -86,6 +101,46 @@ internal sealed class EventFeed(
             _bytes -= _events.Dequeue().Bytes;
     });
 
+    private async Task ScanAllAsync(List<int> groups, CancellationToken stop)
+    {
+        try
+        {
+            foreach (var group in groups)
+            {
+                await ScanAsync(group, stop).ConfigureAwait(false);
+                _ = ReadAsync(group, stop);
+            }
+        }
+        catch (Exception e)
+        {
+            Fail(e);
+        }
+    }
+
+    /// <summary>Reads the events of a group up to a cut, in the store's order. Without a cut, it leaves all to the list.</summary>
+    private async Task ScanAsync(int group, CancellationToken stop)
+    {
+        var (tag, client) = (parts.Source.TagName, await journal.ReaderAsync(group).ConfigureAwait(false));
+        var unfinished = start.Scan?.Group == group ? start.Scan : null;
+        if ((unfinished?.Cut ?? await ScanQueries.FindCutAsync(client, subscriber, tag, stop).ConfigureAwait(false)) is not { } cut)
+            return;
+        await journal.ReaderAsync(group).ConfigureAwait(false);     // the first write may have fixed another number of groups
+        var from = unfinished is null ? ScanCursor.Start : new ScanCursor(unfinished.Id, unfinished.Number + 1);
+        for (var reading = ScanQueries.ReadPageAsync(client, subscriber, tag, cut, from); reading is not null;)
+        {
+            var page = await reading.ConfigureAwait(false);
+            if (page.Last < cut && !await client.GivesPlacesAboveAsync(cut).ConfigureAwait(false))
+                throw new OperationFailedException(Outcome.Unavailable, $"group '{client.Group.Id}' has answered from a replica that lags");
+            await RoomAsync(stop).ConfigureAwait(false);
+            reading = page.Next is { } next ? ScanQueries.ReadPageAsync(client, subscriber, tag, cut, next) : null;
+            if (page.Gaps.Count > 0)
+                await gaps.OnIdsIncompleteAsync(group, page.Gaps, stop).ConfigureAwait(false);
+            await AddAsync(group, client, page.Events, cut, stop).ConfigureAwait(false);
+        }
+
+        EndScan(group, cut);
+    }
+
     private async Task ReadAsync(int group, CancellationToken stop)
     {
         try
@@ -95,7 +150,7 @@ internal sealed class EventFeed(
             var pace = new FeedPace(parts, client);
             _ = pace.ListenAsync(stop);
             long? firstEnd = null;
-            for (var after = reached[group]; ;)
+            for (var after = _reached[group]; ;)
             {
                 await RoomAsync(stop).ConfigureAwait(false);
                 var news = listener.NextAsync();
@@ -105,7 +160,7 @@ internal sealed class EventFeed(
                 await journal.ReaderAsync(group).ConfigureAwait(false);     // the first write may have fixed another number of groups
                 if (page.MissesEvents)
                     await gaps.OnEventsGoneAsync(group, after, stop).ConfigureAwait(false);
-                await AddAsync(group, client, page.Events, stop).ConfigureAwait(false);
+                await AddAsync(group, client, page.Events, cut: null, stop).ConfigureAwait(false);
                 pace.Count(page.Events.Count);
                 after = page.Seen;
                 firstEnd = Math.Min(firstEnd ?? long.MaxValue, page.Last);      // an accepted loss takes places back
@@ -128,7 +183,8 @@ internal sealed class EventFeed(
 
     private bool IsRecent(long? timestamp) => timestamp is { } at && parts.Time.GetElapsedTime(at) <= EndLasts;
 
-    private async ValueTask AddAsync(int group, JournalClient client, IReadOnlyList<StoredEvent> page, CancellationToken stop)
+    /// <param name="cut">That of the page's scan; null for a page of the list.</param>
+    private async ValueTask AddAsync(int group, JournalClient client, IReadOnlyList<StoredEvent> page, long? cut, CancellationToken stop)
     {
         var foreign = await parts.FindForeignAsync(journal, page.Select(stored => stored.Id)).ConfigureAwait(false);
         var found = new List<(StoredEvent, ReadOnlyMemory<byte>)>(page.Count);
@@ -137,7 +193,7 @@ internal sealed class EventFeed(
             // A page only refers to its large events. Together they may not fit into memory.
             if (stored.Event.Content.Parts > 0)
             {
-                Add(group, found, foreign);
+                Add(group, found, foreign, cut);
                 found.Clear();
                 await RoomAsync(stop).ConfigureAwait(false);
             }
@@ -148,30 +204,51 @@ internal sealed class EventFeed(
                 await gaps.OnPartsGoneAsync(group, stored, stop).ConfigureAwait(false);
         }
 
-        Add(group, found, foreign);
+        Add(group, found, foreign, cut);
     }
 
-    private void Add(int group, List<(StoredEvent Stored, ReadOnlyMemory<byte> Content)> found, IReadOnlySet<string> foreign)
+    private void Add(int group, List<(StoredEvent Stored, ReadOnlyMemory<byte> Content)> found, IReadOnlySet<string> foreign, long? cut)
     {
         lock (_order)
         {
-            var events = found.ConvertAll(one =>
+            Enqueue(found.ConvertAll(one =>
             {
-                reached[group] = one.Stored.Place;
-                Offset offset = reached is [var only] ? new Sequence(only) : new GroupOffsets(reached);
-                return new PendingEvent(one.Stored, one.Content, offset, foreign.Contains(one.Stored.Id) ? PassOver : parts.Decode)
-                {
-                    Group = group,
-                    IsReplay = plan.Replays(one.Stored, group),
-                };
-            });
-            events.ForEach(pending => pending.Prepare());
-            Change(() =>
-            {
-                events.ForEach(_events.Enqueue);
-                _bytes += events.Sum(pending => pending.Bytes);
-            });
+                if (cut is null)
+                    _reached[group] = one.Stored.Place;
+                else
+                    _scan = new ScanPosition(group, cut.Value, one.Stored.Id, one.Stored.Number);
+                return Pending(group, one.Stored, one.Content, foreign.Contains(one.Stored.Id) ? PassOver : parts.Decode);
+            }));
         }
+    }
+
+    // The last event cannot bring this offset. A scan that is resumed may find none.
+    private void EndScan(int group, long cut)
+    {
+        var now = BitConverter.GetBytes(parts.Time.GetUtcNow().UtcTicks);
+        var end = new StoredEvent(Id: "", Number: 0, Place: cut, new EventRecord(Content: default, Tags: []), Marks: []);
+        lock (_order)
+        {
+            _reached[group] = cut;
+            _scan = null;
+            Enqueue([Pending(group, end, now, PassOver)]);
+        }
+    }
+
+    private PendingEvent Pending(int group, StoredEvent stored, ReadOnlyMemory<byte> content, DecodeEvent decode)
+    {
+        Offset offset = _reached is [var only] ? new Sequence(only) : new GroupOffsets(_reached);
+        return new PendingEvent(stored, content, offset, decode) { Group = group, Scan = _scan, IsReplay = plan.Replays(stored, group) };
+    }
+
+    private void Enqueue(List<PendingEvent> events)
+    {
+        events.ForEach(pending => pending.Prepare());
+        Change(() =>
+        {
+            events.ForEach(_events.Enqueue);
+            _bytes += events.Sum(pending => pending.Bytes);
+        });
     }
 
     private Task RoomAsync(CancellationToken stop) =>

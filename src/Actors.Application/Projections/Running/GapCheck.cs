@@ -44,6 +44,27 @@ internal sealed class GapCheck(ProjectionParts parts, JournalGroups journal, Sub
             await OnGapAsync(id, isAccepted, stop).ConfigureAwait(false);
     }
 
+    /// <summary>A scan has reached these ids, and finds events of each one removed.</summary>
+    /// <inheritdoc cref="RequireCompleteAsync" path="/exception"/>
+    public async Task OnIdsIncompleteAsync(int group, IReadOnlyList<string> ids, CancellationToken stop)
+    {
+        if (parts.Settings.AcceptGaps && _hasMissed)
+            return;
+        var own = await _searches[group].OwnAmongAsync(ids).ConfigureAwait(false);
+        if (own is not [var first, ..])
+            return;
+        if (parts.Settings.AcceptGaps || plan.AcceptedIn(group) is not { } accepted)
+        {
+            await OnGapAsync(first, isAccepted: parts.Settings.AcceptGaps, stop).ConfigureAwait(false);
+            return;
+        }
+
+        var losesMore = await LosesEventsAsync(group, accepted).ConfigureAwait(false);
+        var unaccepted = losesMore ? await _searches[group].FindAmongAsync(own, accepted).ConfigureAwait(false) : null;
+        if (unaccepted is not null || !_hasMissed)
+            await OnGapAsync(unaccepted ?? first, isAccepted: unaccepted is null, stop).ConfigureAwait(false);
+    }
+
     /// <summary>A large event was removed between the reads of its row and of its parts.</summary>
     /// <inheritdoc cref="RequireCompleteAsync" path="/exception"/>
     public async Task OnPartsGoneAsync(int group, StoredEvent stored, CancellationToken stop)

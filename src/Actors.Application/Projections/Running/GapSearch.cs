@@ -28,9 +28,7 @@ internal sealed class GapSearch(ProjectionParts parts, JournalGroups journal, in
         {
             stop.ThrowIfCancellationRequested();
             var page = await client.ListIdsAsync(prefix: "", cursor, IdsPerPage, onlyWithSkipped: false).ConfigureAwait(false);
-            var ids = page.Ids.Where(each => each.DeletedTo > 0).Select(each => each.Id).Where(MayBeOwn).ToList();
-            var foreign = await parts.FindForeignAsync(journal, ids).ConfigureAwait(false);
-            ids.RemoveAll(foreign.Contains);
+            var ids = await OwnAmongAsync(page.Ids.Where(each => each.DeletedTo > 0).Select(each => each.Id)).ConfigureAwait(false);
             if (await FindAmongAsync(client, ids, after, kept).ConfigureAwait(false) is { } id)
                 return id;
             cursor = page.HasMore ? page.Ids[^1].Id : null;
@@ -39,6 +37,19 @@ internal sealed class GapSearch(ProjectionParts parts, JournalGroups journal, in
         _withKeptEvents = kept;
         _searchedAt = start;
         return null;
+    }
+
+    /// <summary>As <see cref="FindAsync"/>, for some of the slice's own ids.</summary>
+    public async Task<string?> FindAmongAsync(List<string> ids, long after) =>
+        await FindAmongAsync(await journal.ReaderAsync(group).ConfigureAwait(false), ids, after, kept: []).ConfigureAwait(false);
+
+    /// <summary>The ids whose events the slice needs.</summary>
+    public async Task<List<string>> OwnAmongAsync(IEnumerable<string> ids)
+    {
+        var own = ids.Where(MayBeOwn).ToList();
+        var foreign = await parts.FindForeignAsync(journal, own).ConfigureAwait(false);
+        own.RemoveAll(foreign.Contains);
+        return own;
     }
 
     /// <summary>False when each place after this one still has its event.</summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Actors.Hosting.NamedTypes;
 using Actors.Hosting.Projections;
 using Actors.Wire;
@@ -16,7 +15,13 @@ internal sealed class PendingEvent(StoredEvent stored, ReadOnlyMemory<byte> cont
     /// <summary>Throws the exception of the serializer or the adapter, if the event cannot be read.</summary>
     public IReadOnlyList<EventEnvelope> Envelopes => _envelopes ??= decode(stored, content, offset);
 
-    public string OffsetText => offset is Sequence one ? one.Value.ToString(CultureInfo.InvariantCulture) : offset.ToString();
+    public string OffsetText => new SliceOffset(Places, Scan).ToString();
+
+    /// <summary>The scan that is under way when it is committed.</summary>
+    public ScanPosition? Scan { get; init; }
+
+    /// <summary>True for what stands in the feed only to commit the end of a scan. No event has its number.</summary>
+    public bool EndsScan => stored.Number == 0;
 
     public long[] Places => offset is Sequence one ? [one.Value] : [.. ((GroupOffsets)offset).Positions];
 

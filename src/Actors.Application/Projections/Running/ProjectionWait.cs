@@ -79,7 +79,7 @@ internal static class ProjectionWait
         for (var pause = Backoff.First; ; pause = Backoff.Next(pause))
         {
             RequireTime();
-            var progress = await ProgressAsync(parts, slice, journal, stop).ConfigureAwait(false);
+            var progress = await ProgressAsync(parts, slice, journal, group, stop).ConfigureAwait(false);
             if (progress is var (subscriber, places) && places[group] >= awaited)
             {
                 if (await NextPlaceAsync(subscriber, places[group]).ConfigureAwait(false) is { } next)
@@ -115,9 +115,9 @@ internal static class ProjectionWait
         }
     }
 
-    /// <returns>Null while the projection has no offset that fits this program.</returns>
+    /// <returns>Null while the projection has no offset that fits this program, or a scan has yet to pass the group.</returns>
     private static async Task<(Subscriber, long[])?> ProgressAsync(
-        ProjectionParts parts, IdSlice slice, JournalGroups journal, CancellationToken stop)
+        ProjectionParts parts, IdSlice slice, JournalGroups journal, int group, CancellationToken stop)
     {
         var record = (await parts.AskAsync(new ControlRequest.Look(parts.Name)).ConfigureAwait(false)).Record;
         if (record is not { IsClearing: false } || record.Shape != parts.Shape)
@@ -135,7 +135,9 @@ internal static class ProjectionWait
 
         if (record.Start is null && parts.Settings.StartFrom is StartFrom.Now && offset.Length == 0)
             return null;
-        var places = new SlicePlan(parts, record, ProjectionHistory.None).PlacesAfter(offset, journal);
-        return places.Length == journal.Count ? (new Subscriber(parts.Name, record.Generation, slice), places) : null;
+        var (places, scan) = new SlicePlan(parts, record, ProjectionHistory.None).StartAfter(offset, journal);
+        if (places.Length != journal.Count || (scan is not null && places[group] == 0))
+            return null;
+        return (new Subscriber(parts.Name, record.Generation, slice), places);
     }
 }

@@ -21,10 +21,10 @@ internal sealed class SlicePlan(ProjectionParts parts, ProjectionRecord? record,
         return new SlicePlan(parts, reply.Record, reply.History!);
     }
 
-    public static long[] PlacesOf(string offset) => [.. GroupOffsets.Parse(offset).Positions];
+    public static long[] PlacesOf(string offset) => SliceOffset.Parse(offset).Places;
 
-    /// <summary>For each group, the place after which a slice with this offset continues.</summary>
-    public long[] PlacesAfter(string offset, JournalGroups journal)
+    /// <summary>Where a slice with this stored offset continues.</summary>
+    public SliceOffset StartAfter(string offset, JournalGroups journal)
     {
         if (offset.Length == 0 && parts.Settings.StartFrom is StartFrom.Now)
         {
@@ -32,7 +32,7 @@ internal sealed class SlicePlan(ProjectionParts parts, ProjectionRecord? record,
                 ?? throw new OperationFailedException(Outcome.Unavailable, $"StartFrom.Now waits until all nodes run {VersionNames.Own}");
         }
 
-        return offset.Length == 0 ? new long[journal.Count] : PlacesOf(offset);
+        return offset.Length == 0 ? new SliceOffset(new long[journal.Count]) : SliceOffset.Parse(offset);
     }
 
     /// <summary>True when an earlier turn of this generation has read the journal. Only such a turn reports a lag.</summary>

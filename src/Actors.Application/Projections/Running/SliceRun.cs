@@ -100,23 +100,22 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
         _offset = offset;
         var journal = await parts.Journal.WaitAsync(Stopping).ConfigureAwait(false);
         await _subscription.BeginAsync(journal).ConfigureAwait(false);
-        var places = plan.PlacesAfter(offset, journal);
-        if (!await journal.HasReachedAsync(places).ConfigureAwait(false))
+        if (await plan.StartAfter(offset, journal).FindInAsync(journal).ConfigureAwait(false) is not { } start)
         {
             if (turn.Task is ProjectionState.Running)
                 await GiveUpAsync(Line($"rebuild it, because its offset is of another journal: {offset}"), null).ConfigureAwait(false);
             return;
         }
 
-        _subscription.Report([.. places]);
+        _subscription.Report(start.Places);
         var reading = jobs.Part();
         try
         {
             var gaps = new GapCheck(parts, journal, _subscription.Subscriber, plan, OnMissedAsync);
             if (!_isBeginningChecked)
-                await gaps.RequireCompleteAsync(places, Stopping).ConfigureAwait(false);
+                await gaps.RequireCompleteAsync(start.Places, Stopping).ConfigureAwait(false);
             _isBeginningChecked = true;
-            var feed = new EventFeed(parts, journal, _subscription.Subscriber, plan, places, gaps);
+            var feed = new EventFeed(parts, journal, _subscription.Subscriber, plan, start, gaps);
             (_feed, _error) = (feed, "");
             feed.Start(reading.Stopping);
             if (turn.Task is ProjectionState.Running)
@@ -165,7 +164,7 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
                 var count = await ProjectionSpans.CommitAsync(parts, _fence, events, Stopping).ConfigureAwait(false);
                 (_fence, _offset, _error) = (_fence.Next, events[count - 1].OffsetText, "");
                 (limit, failures) = (Math.Min(2 * limit, parts.Settings.BatchSize), 0);
-                ProjectionMeter.Count(ProjectionMeter.Events, parts, count);
+                ProjectionMeter.Count(ProjectionMeter.Events, parts, events.Take(count).Count(each => !each.EndsScan));
                 feed.Remove(count);
                 _subscription.Report(events[count - 1].Places);
                 await OnProgressAsync().ConfigureAwait(false);

@@ -21,6 +21,9 @@ public enum Scenario
 
     /// <summary>Each fifth seed has it, so the draw of the others is that of the recorded seeds.</summary>
     Indexes,
+
+    /// <summary>Each seed that ends in 7 has it, for the same reason.</summary>
+    Rebuilds,
 }
 
 /// <summary>The swarm <c>application</c>: entities, projections and a topic on up to five changing members and a thin client.</summary>
@@ -37,7 +40,7 @@ public sealed class ApplicationSwarm
     private static readonly string[] Ids = ["a", "b", "c", "d", "e", "f"];
     private static readonly string[] QuietIds = ["quiet-1", "quiet-2", "quiet-3"];
 
-    private static readonly Scenario[] Scenarios = [.. Enum.GetValues<Scenario>()[..^1], Scenario.OrderlyStops, Scenario.Releases];
+    private static readonly Scenario[] Scenarios = [.. Enum.GetValues<Scenario>()[..^2], Scenario.OrderlyStops, Scenario.Releases];
 
     private readonly SimulatedCluster _cluster;
     private readonly Witness _witness;
@@ -46,6 +49,7 @@ public sealed class ApplicationSwarm
     private readonly ProfileUsers _profileUsers;
     private readonly Releases? _releases;
     private readonly Members? _members;
+    private readonly Rebuilds? _rebuilds;
     private readonly Random _random;
     private readonly Scenario _scenario;
     private readonly bool _isMixed;
@@ -60,10 +64,16 @@ public sealed class ApplicationSwarm
         _random = cluster.Random;
         _shoppers = new Shoppers(_random, _witness);
         _profileUsers = new ProfileUsers(cluster, _witness);
-        _scenario = cluster.Seed > 0 && cluster.Seed % 5 == 0 ? Scenario.Indexes : _random.GetItems(Scenarios, 1)[0];
+        _scenario = cluster.Seed switch
+        {
+            > 0 when cluster.Seed % 5 == 0 => Scenario.Indexes,
+            > 0 when cluster.Seed % 10 == 7 => Scenario.Rebuilds,
+            _ => _random.GetItems(Scenarios, 1)[0],
+        };
         _isMixed = _random.Next(4) == 0;
         _releases = _scenario is Scenario.Releases ? new Releases(cluster, _witness) : null;
         _members = _scenario is Scenario.Indexes ? new Members(cluster, _witness) : null;
+        _rebuilds = _scenario is Scenario.Rebuilds ? new Rebuilds(cluster) : null;
         var journals = $"akka.persistence.journal.replicated.groups = {_random.Next(1, 3)}";
         cluster.ConfigureServices = services =>
         {
@@ -74,6 +84,7 @@ public sealed class ApplicationSwarm
             {
                 _releases?.Declare(declared, node);
                 _members?.Declare(declared, node);
+                _rebuilds?.Declare(declared);
             }
 
             declared.DirectCalls = !_isMixed || _random.Next(2) == 0;
@@ -118,6 +129,7 @@ public sealed class ApplicationSwarm
         {
             Scenario.Releases => _releases!.RollOutAndBackAsync(),
             Scenario.Indexes => _members!.RollOutAsync(),
+            Scenario.Rebuilds => _rebuilds!.RepeatAsync(),
             Scenario.ChangingNodes => ChangeNodesAsync(),
             Scenario.InterruptedJoin => InterruptJoinAsync(),
             Scenario.FailingFrontEnd => StrikeFrontEndAsync(),
@@ -343,5 +355,7 @@ public sealed class ApplicationSwarm
         await _cluster.EventuallyAsync(() => _customers.AuditAsync(nodes[0]));
         await _cluster.EventuallyAsync(() => _shoppers.AuditAsync(nodes[0]));
         await _cluster.EventuallyAsync(() => _profileUsers.AuditAsync(nodes[0]));
+        if (_rebuilds is not null)
+            await _cluster.EventuallyAsync(() => Rebuilds.AuditAsync(nodes[0]));
     }
 }

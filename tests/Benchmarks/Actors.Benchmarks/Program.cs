@@ -497,11 +497,13 @@ internal static class Program
         var seconds = Number("--seconds", "Length of each measurement in seconds", 3);
         var rounds = Number("--rounds", "How many turns each journal takes at each size", 7);
         var warmups = Number("--warmup-rounds", "The rounds before them that are not counted", 4, least: 0);
-        var command = new Command("journal", "A large journal beside PostgreSQL") { ids, seconds, rounds, warmups };
+        var onlyReads = new Option<bool>("--only-reads") { Description = "Measure only queries and rebuilds" };
+        var command = new Command("journal", "A large journal beside PostgreSQL") { ids, seconds, rounds, warmups, onlyReads };
         return Run(command, args, async (parsed, report, cancellation) =>
         {
             var options = new VisitOptions(
-                parsed.GetRequiredValue(ids), parsed.GetValue(seconds), parsed.GetValue(rounds), parsed.GetValue(warmups));
+                parsed.GetRequiredValue(ids), parsed.GetValue(seconds), parsed.GetValue(rounds), parsed.GetValue(warmups),
+                parsed.GetValue(onlyReads));
             using var run = new VisitRun(options, report, cancellation);
             await run.RunAsync();
         });

@@ -5,6 +5,7 @@ using System.Text.Json.Serialization;
 using Actors.Benchmarks.Journals;
 using Actors.Hosting;
 using Actors.Membership;
+using Actors.Persistence.Projections;
 using Actors.Replication;
 using Akka.Actor;
 using Akka.Hosting;
@@ -24,6 +25,11 @@ internal enum VisitStep
     Visit,
     VisitOnBackup,
     QueryTag,
+
+    /// <summary>For PostgreSQL, this and the next two are the query that a rebuild would run.</summary>
+    RebuildTag,
+    RebuildTagPerId,
+    RebuildAllPerId,
     AwaitMembers,
 }
 
@@ -49,12 +55,26 @@ internal sealed class VisitApplication(ActorSystem system, JournalOrder order, C
 
     private bool IsReplicated => order.Provider is null;
 
+    private int History => order.Entities * OrderEvent.PerId;
+
+    private int QueriedOfTag => Math.Min(QueriedEvents, History / OrderEvent.Tags / 4);
+
+    private Rebuilds Rebuilds => new(system.GetProjections(), cancellation);
+
     public static string BackupIn(string folder) => Path.Combine(folder, "journal.backup");
 
     public static async Task<bool> RunAsync(JournalOrder order, CancellationToken cancellation)
     {
-        await JournalApplication.WithSystemAsync(order, ServeAsync, cancellation, akka => TuneSql(akka, order));
+        await JournalApplication.WithSystemAsync(order, ServeAsync, cancellation, Configure);
         return true;
+
+        void Configure(AkkaConfigurationBuilder akka)
+        {
+            if (order.Provider is null)
+                Rebuilds.Declare(akka, order);
+            else
+                TuneSql(akka, order);
+        }
 
         async Task ServeAsync(ActorSystem system)
         {
@@ -68,8 +88,6 @@ internal sealed class VisitApplication(ActorSystem system, JournalOrder order, C
     /// <summary>Tags are a column. With the default, a table, version 1.5.73 scans all tags for each event of a query.</summary>
     private static void TuneSql(AkkaConfigurationBuilder akka, JournalOrder order)
     {
-        if (order.Provider is null)
-            return;
         akka.AddHocon($$"""
             akka.persistence.journal.sql { replay-filter.mode = off, tag-write-mode = Csv }
             {{SqlReadJournal.Identifier}} { provider-name = "{{order.Provider}}", connection-string = "{{order.Connection}}" }
@@ -82,7 +100,11 @@ internal sealed class VisitApplication(ActorSystem system, JournalOrder order, C
         VisitStep.Prepare => PrepareAsync(),
         VisitStep.Visit => VisitAllAsync(primary: 1),
         VisitStep.VisitOnBackup => VisitAllAsync(primary: 2),
-        VisitStep.QueryTag => QueryTagAsync(),
+        VisitStep.RebuildTag when IsReplicated => Rebuilds.RunAsync(Rebuilds.TagInCommitOrder, QueriedOfTag),
+        VisitStep.RebuildTagPerId when IsReplicated => Rebuilds.RunAsync(Rebuilds.TagPerId, History / OrderEvent.Tags * 9 / 10),
+        VisitStep.RebuildAllPerId when IsReplicated => Rebuilds.RunAsync(Rebuilds.AllPerId, History),
+        VisitStep.QueryTag or VisitStep.RebuildTag or VisitStep.RebuildTagPerId => QueryAsync(OrderEvent.TagOf(_random.Next())),
+        VisitStep.RebuildAllPerId => QueryAsync(tag: null),
         _ => AwaitMembersAsync(),
     };
 
@@ -91,6 +113,7 @@ internal sealed class VisitApplication(ActorSystem system, JournalOrder order, C
     {
         if (IsReplicated)
         {
+            await Rebuilds.PauseAllAsync();
             await using var backup = File.OpenRead(BackupIn(order.Folder));
             await system.GetClusterAdmin().RestoreAsync(Group, backup, cancellation);
         }
@@ -129,18 +152,19 @@ internal sealed class VisitApplication(ActorSystem system, JournalOrder order, C
     }
 
     /// <summary>Reads from a random offset in the first half of the history.</summary>
-    private async Task<StepResult> QueryTagAsync()
+    private async Task<StepResult> QueryAsync(string? tag)
     {
-        var queries = PersistenceQuery.Get(system)
-            .ReadJournalFor<ICurrentEventsByTagQuery>(IsReplicated ? ReplicatedReadJournal.Identifier : SqlReadJournal.Identifier);
-        var history = (long)order.Entities * OrderEvent.PerId;
-        var wanted = Math.Min(QueriedEvents, history / OrderEvent.Tags / 4);
+        var journal = IsReplicated ? ReplicatedReadJournal.Identifier : SqlReadJournal.Identifier;
+        var offset = Offset.Sequence(_random.NextInt64(History / 2));
+        var events = tag is null
+            ? PersistenceQuery.Get(system).ReadJournalFor<ICurrentAllEventsQuery>(journal).CurrentAllEvents(offset)
+            : PersistenceQuery.Get(system).ReadJournalFor<ICurrentEventsByTagQuery>(journal).CurrentEventsByTag(tag, offset);
+        var wanted = tag is null ? QueriedOfTag * OrderEvent.Tags : QueriedOfTag;
         var clock = Stopwatch.StartNew();
-        var count = await queries.CurrentEventsByTag(OrderEvent.TagOf(_random.Next()), Offset.Sequence(_random.NextInt64(history / 2)))
-            .Take(wanted).RunAggregate(0, (sum, _) => sum + 1, system.Materializer()).WaitAsync(Limit, cancellation);
+        var count = await events.Take(wanted).RunAggregate(0, (sum, _) => sum + 1, system.Materializer()).WaitAsync(Limit, cancellation);
         return count == wanted
             ? new StepResult(count, clock.Elapsed.TotalSeconds)
-            : throw new BenchmarkException($"a query by tag has read {count} of {wanted} events");
+            : throw new BenchmarkException($"a query has read {count} of {wanted} events");
     }
 
     private async Task<StepResult> AwaitMembersAsync()

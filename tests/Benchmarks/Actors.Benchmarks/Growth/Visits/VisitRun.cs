@@ -5,13 +5,22 @@ namespace Actors.Benchmarks.Growth.Visits;
 
 /// <param name="Ids">The sizes, in ascending order.</param>
 /// <param name="Warmups">The rounds that do not count.</param>
-internal sealed record VisitOptions(IReadOnlyList<int> Ids, int Seconds, int Rounds, int Warmups);
+/// <param name="OnlyReads">True leaves out the visits, and the replacement of a node.</param>
+internal sealed record VisitOptions(IReadOnlyList<int> Ids, int Seconds, int Rounds, int Warmups, bool OnlyReads);
 
 /// <summary>Fills both journals at each size, and then lets all of them take turns.</summary>
 internal sealed class VisitRun(VisitOptions options, Report report, CancellationToken cancellation) : IDisposable
 {
     private const int BytesPerId = 3_500;
     private const int LeastMemoryMiB = 32;
+
+    private static readonly (string Figure, VisitStep Step)[] Reads =
+    [
+        ("query by tag", VisitStep.QueryTag),
+        ("rebuild of a tag in the order of commits", VisitStep.RebuildTag),
+        ("rebuild of a tag per id", VisitStep.RebuildTagPerId),
+        ("rebuild of all events per id", VisitStep.RebuildAllPerId),
+    ];
 
     private readonly List<(VisitedJournal Journal, Column Column)> _journals = [];
 
@@ -39,7 +48,7 @@ internal sealed class VisitRun(VisitOptions options, Report report, Cancellation
             column.Add("with its log, MiB", journal.Folders.Max(BytesOf) >> 20);
         }
 
-        foreach (var (journal, column) in _journals)
+        foreach (var (journal, column) in options.OnlyReads ? [] : _journals)
         {
             Report.Progress($"{column}: replacing a node");
             column.Add("replacing a node, s", (await journal.ReplaceAsync(cancellation)).TotalSeconds);
@@ -94,6 +103,15 @@ internal sealed class VisitRun(VisitOptions options, Report report, Cancellation
 
     private async Task TakeTurnAsync(VisitedJournal journal, Column column)
     {
+        if (!options.OnlyReads)
+            await VisitAsync(journal, column);
+        foreach (var (figure, step) in Reads)
+            column.Add($"{figure}, events/s", (await journal.RunAsync(step, cancellation)).PerSecond);
+        Report.Progress($"{column}: {string.Join("; ", column.Figures.Select(figure => $"{figure.Key} {figure.Value[^1]:f0}"))}");
+    }
+
+    private async Task VisitAsync(VisitedJournal journal, Column column)
+    {
         var onBackup = journal is VisitedReplicas ? await journal.RunAsync(VisitStep.VisitOnBackup, cancellation) : null;
         var cpu = journal.CpuSeconds;
         var visits = await journal.RunAsync(VisitStep.Visit, cancellation);
@@ -102,8 +120,6 @@ internal sealed class VisitRun(VisitOptions options, Report report, Cancellation
         column.Add("processor time for a visit, µs", 1e6 * (journal.CpuSeconds - cpu) / visits.Count);
         column.Add("visits/s on a backup's node", (onBackup ?? visits).PerSecond);
         column.Add("p99 on a backup's node, ms", (onBackup ?? visits).P99Ms);
-        column.Add("query by tag, events/s", (await journal.RunAsync(VisitStep.QueryTag, cancellation)).PerSecond);
-        Report.Progress($"{column}: {string.Join("; ", column.Figures.Select(figure => $"{figure.Key} {figure.Value[^1]:f0}"))}");
     }
 
     private sealed record Column(string Journal, int Ids, OrderedDictionary<string, List<double>> Figures)

@@ -6,6 +6,7 @@ namespace Actors.Benchmarks.Shops;
 internal sealed record ShopStatus(string Version, string[] Members, string[] Troubles)
 {
     /// <summary>The number of shards in the template.</summary>
+    public const int ApiPort = 8081;
     public const int Shards = 50;
 
     /// <summary>False while the detection of a failure takes longer than usual: after a start, or on a busy machine.</summary>

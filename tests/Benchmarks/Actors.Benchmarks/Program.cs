@@ -139,10 +139,10 @@ internal static class Program
         };
         var known = Enum.GetValues<ShopPart>().ToDictionary(part => part.Name(), part => (ShopPart?)part);
         var all = string.Join(',', known.Keys);
-        var usual = string.Join(',', known.Keys.Where(name => !name.StartsWith("index", StringComparison.Ordinal)));
-        var entities = Number("--entities", "The size to which index-growth fills each list", 1_000_000);
+        var usual = string.Join(',', known.Keys.Except(["indexes", "index-growth", "chores"]));
+        var entities = Number("--entities", "The size to which index-growth and chores fill each list", 1_000_000);
         var parts = List("--parts", $"What is measured: {all}", usual, text => known.GetValueOrDefault(text));
-        var rounds = Number("--rounds", "How often the parts from start to idle are measured", 3);
+        var rounds = Number("--rounds", "How often the parts from launch to idle are measured", 3);
         var seconds = Number("--seconds", "Length of each of their measurements in seconds", 10);
         var warmup = WarmupOption();
         var outstanding = Number("--outstanding", "Requests in flight for the rates", 64);
@@ -623,7 +623,7 @@ internal static class Program
 
     private static Command EdgeCostsCommand(string[] args)
     {
-        var rows = List("--rows", "What is measured", "hits,misses,network,invalidation,memory",
+        var rows = List("--rows", "What is measured", "hits,misses,network,invalidation,memory,zstd",
             text => Enum.TryParse<Cost>(text, ignoreCase: true, out var cost) && Enum.IsDefined(cost) ? cost : (Cost?)null);
         var rounds = Number("--rounds", "How often hits and misses are measured", 5);
         var seconds = Number("--seconds", "Length of each measurement in seconds", 2);

@@ -35,8 +35,6 @@ public sealed class User : PlainUser, IIndexes<Profile, ByMail>, IIndexes<Profil
 internal sealed class AkkaUsers(Entities<User> users, Entities<PlainUser> plain, EntityIndex<ByMail> mails, EntityIndex<ByCity> cities)
     : IUsers
 {
-    public const int ApiPort = 8081;
-
     public Task RegisterAsync(string id, string mail, string city, bool isIndexed) =>
         (isIndexed ? users[id] : plain[id]).Ask(new Profile(mail, $"user {id}", city, DateTime.UtcNow.Ticks));
 
@@ -63,7 +61,7 @@ internal sealed class AkkaUsers(Entities<User> users, Entities<PlainUser> plain,
     {
         using var http = new HttpClient();
         var time = Stopwatch.StartNew();
-        (await http.PostAsync($"http://127.0.0.1:{ApiPort}/v1/journals/persistence/index/rebuild?name=by-city", null))
+        (await http.PostAsync($"http://127.0.0.1:{ShopStatus.ApiPort}/v1/journals/persistence/index/rebuild?name=by-city", null))
             .EnsureSuccessStatusCode();
         while (true)
         {

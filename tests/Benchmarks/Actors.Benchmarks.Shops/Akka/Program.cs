@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.Json;
 using Actors;
 using Actors.Benchmarks.Shops;
@@ -25,7 +26,20 @@ var builder = Shop.CreateBuilder(args);
 var seeds = builder.Setting("hosts").Split(',').Select(host => $"{host}:{Shop.ClusterPort}").ToList();
 var hasUsers = builder.Setting("users") == bool.TrueString;
 var hasAccounts = builder.Setting("accounts") == bool.TrueString;
+var hasChores = builder.Setting("chores") == bool.TrueString;
 builder.Services.AddHealthChecks();
+if (builder.Setting("system") == "front-end")
+{
+    builder.Configuration["Actors:Insecure"] = bool.TrueString;
+    foreach (var (index, seed) in seeds.Index())
+        builder.Configuration[$"Actors:Seeds:{index}"] = seed;
+    builder.AddActorsClient("app", client => client.AddTopic<News>(Chores.Topic));
+    var frontEnd = builder.Build();
+    frontEnd.MapChores();
+    frontEnd.Run();
+    return;
+}
+
 if (builder.Setting("system") == "akka-sql")
     AddSql();
 else if (builder.Setting("system") == "actors-ordinary")
@@ -40,6 +54,8 @@ Shop.Run<CartItems>(builder, app =>
         Relay.RunAsync(new Entities<Relay>(app.Services.GetRequiredService<ActorSystem>()), teams, seconds, sends));
     if (hasAccounts)
         app.MapAccounts();
+    if (hasChores)
+        app.MapChores();
     if (!hasUsers)
         return;
     app.MapUsers();
@@ -69,10 +85,14 @@ void AddActors<TCart>() where TCart : class
             shop.AddEntity<Relay>("relays");
         if (hasAccounts)
             shop.AddEntity<Account>("accounts");
+        if (hasChores)
+            shop.AddEntity<Diary>("diaries").AddTopic<News>(Chores.Topic);
+        if (builder.Setting("system") == "actors-contracts")
+            shop.AddNamedTypes(Assembly.Load("Actors.Benchmarks.Contracts"));
         if (hasUsers)
         {
             shop.AddEntity<User>("users").AddEntity<PlainUser>("plain-users");
-            shop.ConfigureAkka(akka => akka.AddHocon($"actors.http.port = {AkkaUsers.ApiPort}", HoconAddMode.Prepend));
+            shop.ConfigureAkka(akka => akka.AddHocon($"actors.http {{ host = 0.0.0.0, port = {ShopStatus.ApiPort} }}", HoconAddMode.Prepend));
         }
 
         shop.ConfigureAkka(akka => akka.AddHocon($"{Common}\n{config}", HoconAddMode.Prepend));

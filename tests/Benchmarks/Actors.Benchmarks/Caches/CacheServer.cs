@@ -37,15 +37,16 @@ internal sealed class CacheServer : IDisposable
     /// <param name="memory">For responses, in bytes.</param>
     /// <param name="hasLog">actors and nginx write an access log in the combined format.</param>
     /// <param name="copies">Another folder for the copies of nginx.</param>
-    public static CacheServer Create(string name, string folder, int originPort, long memory, bool hasLog = false, string? copies = null)
+    public static CacheServer Create(
+        string name, string folder, int originPort, long memory, bool hasLog = false, string? copies = null, bool compresses = false)
     {
         var log = hasLog ? Path.Combine(folder, "access.log") : null;
         var port = Site.FreePorts(1)[0];
         return name switch
         {
-            Ours => Actors(folder, port, originPort, memory, log),
+            Ours => Actors(folder, port, originPort, memory, log, compresses),
             "distribution" => Distribution(folder, port, originPort, memory),
-            "nginx" => Nginx(folder, port, originPort, memory, log, copies ?? folder),
+            "nginx" => Nginx(folder, port, originPort, memory, log, copies ?? folder, compresses),
             "varnish" => Varnish(folder, port, originPort, memory),
             "trafficserver" => TrafficServer(folder, port, originPort, memory),
             _ => throw new BenchmarkException($"'{name}' is no cache that can be measured: actors, distribution, nginx, varnish and trafficserver are"),
@@ -96,7 +97,7 @@ internal sealed class CacheServer : IDisposable
         _process.Dispose();
     }
 
-    private static CacheServer Actors(string folder, int port, int originPort, long memory, string? log)
+    private static CacheServer Actors(string folder, int port, int originPort, long memory, string? log, bool compresses)
     {
         var config = Write(folder, "edge.conf", $$"""
             edge {
@@ -104,6 +105,7 @@ internal sealed class CacheServer : IDisposable
               http.port = {{port}}
               management-port = {{Site.FreePorts(1)[0]}}
               memory = {{memory}}
+              compress = {{(compresses ? "on" : "off")}}
               {{(log is null ? "" : $"access-log.file = \"{log}\"")}}
             }
             """);
@@ -121,7 +123,7 @@ internal sealed class CacheServer : IDisposable
     }
 
     /// <summary>With <c>sendfile off</c>, open files kept and connections to the origin kept, which is its fastest setting for these measurements.</summary>
-    private static CacheServer Nginx(string folder, int port, int originPort, long memory, string? log, string copies)
+    private static CacheServer Nginx(string folder, int port, int originPort, long memory, string? log, string copies, bool compresses)
     {
         var config = Write(folder, "nginx.conf", $$"""
             daemon off;
@@ -135,6 +137,8 @@ internal sealed class CacheServer : IDisposable
               sendfile off;
               keepalive_requests 1000000000;
               open_file_cache max=10000;
+              gzip {{(compresses ? "on" : "off")}};
+              gzip_types text/plain;
               proxy_temp_path {{folder}}/temp;
               proxy_cache_path {{copies}}/cache levels=2:2 keys_zone=all:{{Math.Max(16, MaxObjects / 8000)}}m max_size={{memory}}
                 inactive=1d use_temp_path=off manager_files=10000 manager_sleep=50ms;

@@ -11,6 +11,7 @@ internal enum Cost
     Network,
     Invalidation,
     Memory,
+    Zstd,
 }
 
 /// <summary><c>edge-costs</c>: what a hit, a miss, an invalidation and a small object cost at a warm edge.</summary>
@@ -45,6 +46,7 @@ internal sealed class CostsRun(CostsRun.Options options, Report report, OriginSe
                 Cost.Misses => run.CompareAsync("misses of 1 kB, ÷ nginx", CacheServer.Ours, "nginx", isHit: false),
                 Cost.Network => run.CompareAsync("misses in the network, ÷ edge serve", "distribution", CacheServer.Ours, isHit: false),
                 Cost.Invalidation => run.InvalidateAsync(),
+                Cost.Zstd => run.CompressAsync(),
                 _ => run.WeighAsync(),
             }));
             Report.Progress($"{rows[^1].What}: {rows[^1].Result} ({rows[^1].Detail})");
@@ -76,6 +78,14 @@ internal sealed class CostsRun(CostsRun.Options options, Report report, OriginSe
 
         static string Describe(KeyValuePair<CacheServer, List<WrkResult>> each) =>
             $"{each.Key.Name} {Rate(each.Value):n0}/s, p99 {Statistics.Median(each.Value.Select(run => run.P99Ms)):f2} ms";
+    }
+
+    private async Task<Row> CompressAsync()
+    {
+        using var edge = CacheServer.Create(CacheServer.Ours, Folder(), origin.Port, Memory, compresses: true);
+        using var nginx = CacheServer.Create("nginx", Folder(), origin.Port, Memory, compresses: true);
+        var results = await new CompressionRun(options, _wrk, edge, nginx).CompareAsync(cancellation);
+        return new Row("zstd ÷ the gzip of nginx", "", string.Join("; ", results));
     }
 
     /// <summary>The servers take turns, so that a change in the machine's speed meets all. Round 0 warms them up.</summary>

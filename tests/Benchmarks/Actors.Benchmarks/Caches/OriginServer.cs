@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Actors.Benchmarks.Systems;
 
 namespace Actors.Benchmarks.Caches;
@@ -7,6 +8,9 @@ namespace Actors.Benchmarks.Caches;
 internal sealed class OriginServer : IDisposable
 {
     public static readonly int[] Sizes = [100, 1000, 16_000, 100_000];
+
+    /// <summary><c>/stored-SIZE/anything</c> is JSON of so many bytes. <c>/passing-SIZE/anything</c> is the same, and may not be kept.</summary>
+    public static readonly int[] TextSizes = [2_000, 100_000];
 
     private readonly ServerProcess _process;
     private readonly HttpClient _client = new();
@@ -17,6 +21,8 @@ internal sealed class OriginServer : IDisposable
         Port = Site.FreePorts(1)[0];
         foreach (var size in Sizes)
             File.WriteAllText(Path.Combine(folder, $"{size}"), new string('x', size));
+        foreach (var size in TextSizes)
+            File.WriteAllText(Path.Combine(folder, $"text-{size}"), Orders()[..size]);
         var config = Path.Combine(folder, "origin.conf");
         File.WriteAllText(config, $$"""
             daemon off;
@@ -36,6 +42,8 @@ internal sealed class OriginServer : IDisposable
                 root {{folder}};
                 location = /requests { stub_status; }
                 location ~ ^/(?<size>\d+)/ { try_files /$size =404; add_header Cache-Control max-age=86400; }
+                location ~ ^/stored-(?<size>\d+)/ { try_files /text-$size =404; add_header Cache-Control max-age=86400; }
+                location ~ ^/passing-(?<size>\d+)/ { try_files /text-$size =404; add_header Cache-Control no-store; }
               }
             }
             """);
@@ -59,5 +67,17 @@ internal sealed class OriginServer : IDisposable
         _client.Dispose();
         _process.Stop();
         _process.Dispose();
+    }
+
+    private static string Orders()
+    {
+        var random = new Random(1);
+        return JsonSerializer.Serialize(Enumerable.Range(0, 2_000).Select(_ => new
+        {
+            Id = random.GetHexString(12),
+            Customer = $"customer-{random.Next(500)}",
+            Placed = DateTime.UnixEpoch.AddSeconds(random.Next()),
+            Lines = Enumerable.Range(0, random.Next(1, 5)).Select(_ => new { Item = $"item-{random.Next(80)}", Cents = random.Next(9_999) }),
+        }));
     }
 }

@@ -46,11 +46,14 @@ internal sealed partial class Wrk
             """);
     }
 
-    public WrkResult Run(string url, string prefix, string kind, long number, int seed, double seconds)
+    public WrkResult Run(string url, string prefix, string kind, long number, int seed, double seconds, string? coding = null)
     {
+        string[] headers = coding is null ? [] : ["-H", $"Accept-Encoding: {coding}"];
         var output = new Tool("taskset", "util-linux").Run(
-            "-c", $"{CacheServer.LoadCore}", Tool.Wrk.Path, "-t1", $"-c{Connections}", $"-d{Math.Max(1, (int)seconds)}s", "--latency", "-s", _script, url,
-            "--", prefix, kind, $"{number}", $"{seed}");
+        [
+            "-c", $"{CacheServer.LoadCore}", Tool.Wrk.Path, "-t1", $"-c{Connections}", $"-d{Math.Max(1, (int)seconds)}s", "--latency",
+            .. headers, "-s", _script, url, "--", prefix, kind, $"{number}", $"{seed}",
+        ]);
         if (Errors().Match(output) is { Success: true } errors)
             throw new BenchmarkException($"{url}{prefix}: {errors.Value}");
         var (number99, unit) = (Double(P99().Match(output).Groups[1].Value), P99().Match(output).Groups[2].Value);

@@ -5,6 +5,9 @@ namespace Actors.Benchmarks.Shops;
 /// <summary>The HTTP requests to the nodes of a shop. Nodes have numbers from 1.</summary>
 internal sealed class ShopClient : IDisposable
 {
+    /// <summary>In place of the number of a node: a thin client, which runs in the hub.</summary>
+    public const int FrontEnd = 0;
+
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, UseCookies = false, AllowAutoRedirect = false })
     {
         Timeout = LoadClients.Timeout,
@@ -15,7 +18,7 @@ internal sealed class ShopClient : IDisposable
 
     private sealed record CartItems(string[] Items);
 
-    public static string UrlOf(int node) => $"http://{Network.Address(node)}:8080";
+    public static string UrlOf(int node) => $"http://{(node == FrontEnd ? Network.HubAddress : Network.Address(node))}:8080";
 
     public Task AddAsync(int node, string cart, string item, CancellationToken cancellation) =>
         SendAsync(HttpMethod.Put, node, $"carts/{cart}/{item}", cancellation);

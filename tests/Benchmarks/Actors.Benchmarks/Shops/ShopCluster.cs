@@ -10,6 +10,9 @@ internal sealed record ShopOrder(ShopSystem System, ShopRun.Options Options, Net
 /// <param name="Carts">A new cart in each shard of the node.</param>
 internal sealed record ShopNode(int Number, ServerProcess Process, string[] Carts);
 
+/// <summary>From the start of three empty nodes until each has confirmed a write.</summary>
+internal sealed record Launch(double Seconds, double CpuSeconds);
+
 /// <summary>Three nodes of a shop, each in a network namespace. Their database runs in the hub.</summary>
 internal sealed class ShopCluster(ShopOrder order) : IDisposable
 {
@@ -20,6 +23,7 @@ internal sealed class ShopCluster(ShopOrder order) : IDisposable
     private readonly string _folder = Site.Loopback(order.DataFolder).NewFolder(order.System.Name);
     private readonly List<ServerProcess> _nodes = [];
     private PostgresServer? _database;
+    private ServerProcess? _frontEnd;
     private int _prefixes;
 
     public ShopClient Client { get; } = new();
@@ -30,14 +34,35 @@ internal sealed class ShopCluster(ShopOrder order) : IDisposable
     public double CpuSeconds() =>
         _nodes.Sum(node => ProcessCpu.Seconds(node.Pid)) + (_database is null ? 0 : ProcessCpu.SecondsOfTree(_database.Pid));
 
-    public async Task StartAsync(CancellationToken cancellation)
+    public async Task<Launch> StartAsync(CancellationToken cancellation)
     {
         Log("starting");
         var database = order.System.UsesPostgres ? await StartDatabaseAsync(cancellation) : "";
-        _nodes.AddRange(Numbers.Select(node => new ServerProcess($"n{node}", CommandLine(node, database))));
+        _nodes.AddRange(Numbers.Select(node => new ServerProcess(
+            $"n{node}", Machine.In(order.Network, node).CommandLine(CommandLine(node, order.System.Name, database)))));
+        var cpuBefore = _database is null ? 0 : ProcessCpu.SecondsOfTree(_database.Pid);
+        var clock = Stopwatch.StartNew();
         _nodes.ForEach(node => node.Start());
+        await Task.WhenAll(Numbers.Select(node => Wait.ForAsync("no first write", _nodes, async () =>
+        {
+            await Client.AddAsync(node, $"first{node}", "item", cancellation);
+            return this;
+        }, cancellation)));
+        var launch = new Launch(clock.Elapsed.TotalSeconds, CpuSeconds() - cpuBefore);
         await WholeAsync(cancellation);
         Versions.Add((await StatusesAsync(cancellation))[0].Version);
+        return launch;
+    }
+
+    public async Task StartFrontEndAsync(CancellationToken cancellation)
+    {
+        _frontEnd = new ServerProcess("the front end", CommandLine(ShopClient.FrontEnd, "front-end", database: ""));
+        _frontEnd.Start();
+        await Wait.ForAsync("no front end", [_frontEnd], async () =>
+        {
+            await Client.SendAsync(HttpMethod.Get, ShopClient.FrontEnd, "healthz/ready", cancellation);
+            return this;
+        }, cancellation);
     }
 
     /// <summary>Waits until all nodes are healthy members with a third of the shards. Returns them, the oldest first.</summary>
@@ -88,6 +113,7 @@ internal sealed class ShopCluster(ShopOrder order) : IDisposable
     public void Dispose()
     {
         Client.Dispose();
+        _frontEnd?.Dispose();
         _nodes.ForEach(node => node.Dispose());
         _database?.Dispose();
         Directory.Delete(_folder, recursive: true);
@@ -112,14 +138,14 @@ internal sealed class ShopCluster(ShopOrder order) : IDisposable
         return $"{connection};Max Auto Prepare=20";
     }
 
-    private string[] CommandLine(int node, string database) => Machine.In(order.Network, node).CommandLine(
+    private string[] CommandLine(int node, string system, string database) =>
     [
         "sh", "-c", """exec "$@" >>"$0" 2>&1""", Path.Combine(order.Options.Logs, $"{order.System.Name}-n{node}.log"),
         "env", "-u", "DOTNET_TieredPGO", "-u", "DOTNET_GCgen0size",       // these are for the load generator
-        .. order.System.Dotnet, $"--urls={ShopClient.UrlOf(node)}", $"--system={order.System.Name}", $"--node=n{node}",
+        .. order.System.Dotnet, $"--urls={ShopClient.UrlOf(node)}", $"--system={system}", $"--node=n{node}",
         $"--host={Network.Address(node)}", $"--hosts={string.Join(',', Numbers.Select(Network.Address))}",
         $"--data={_folder}/n{node}", $"--database={database}", $"--relays={order.Options.Parts.Contains(ShopPart.Messages)}",
-        $"--users={order.Options.Parts.Any(part => part is ShopPart.Indexes or ShopPart.IndexGrowth)}",
-        $"--accounts={order.Options.Parts.Contains(ShopPart.Transfers)}",
-    ]);
+        $"--users={order.Options.Parts.Any(part => part is ShopPart.Indexes or ShopPart.IndexGrowth or ShopPart.Chores)}",
+        $"--accounts={order.Options.Parts.Contains(ShopPart.Transfers)}", $"--chores={order.Options.Parts.Contains(ShopPart.Chores)}",
+    ];
 }

@@ -14,6 +14,10 @@ internal sealed record RelayResult(double Asks, double Sends, double ManySends);
 /// <param name="IdlePercent">The processor time of all servers at rest, in per cent of a core.</param>
 internal sealed record RoundResult(string System, List<string> Versions, List<ShopRate> Rates, double? IdlePercent)
 {
+    public Launch? Launch { get; init; }
+
+    public List<ChoreTime> Chores { get; init; } = [];
+
     /// <summary>The writes around the 30th second of load, and those after the compiler has finished.</summary>
     public DriveResult[]? Start { get; init; }
 
@@ -55,7 +59,8 @@ internal sealed class ShopRound(ShopCluster cluster, ShopRun.Options options, Ca
     {
         using var cluster = new ShopCluster(order);
         var round = new ShopRound(cluster, order.Options, cancellation);
-        await cluster.StartAsync(cancellation);
+        var launch = await cluster.StartAsync(cancellation);
+        cluster.Log($"three nodes serve after {launch.Seconds:f1} s, and {launch.CpuSeconds:f1} s of processor time");
         double? idle = order.Options.Parts.Contains(ShopPart.Idle) ? await round.IdleAsync() : null;
         var start = order.Options.Parts.Contains(ShopPart.Start) ? await round.StartAsync() : null;
         var rates = await round.RatesAsync();
@@ -78,7 +83,15 @@ internal sealed class ShopRound(ShopCluster cluster, ShopRun.Options options, Ca
         }
 
         var growth = order.Options.Parts.Contains(ShopPart.IndexGrowth) && !order.System.UsesPostgres ? await indexes.GrowAsync() : null;
-        return new RoundResult(order.System.Name, cluster.Versions, rates, idle) { Start = start, Relay = relay, Growth = growth };
+        using var chores = new ChoreRound(cluster, order.Options, cancellation);
+        return new RoundResult(order.System.Name, cluster.Versions, rates, idle)
+        {
+            Launch = order.Options.Parts.Contains(ShopPart.Launch) ? launch : null,
+            Start = start,
+            Relay = relay,
+            Growth = growth,
+            Chores = order.Options.Parts.Contains(ShopPart.Chores) && !order.System.UsesPostgres ? await chores.RunAsync() : [],
+        };
     }
 
     private async Task<RelayResult> RelayAsync()

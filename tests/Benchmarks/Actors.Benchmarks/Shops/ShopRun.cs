@@ -6,6 +6,7 @@ namespace Actors.Benchmarks.Shops;
 
 internal enum ShopPart
 {
+    Launch,
     Start,
     Rates,
     Mixed,
@@ -14,6 +15,7 @@ internal enum ShopPart
     Indexes,
     IndexGrowth,
     Transfers,
+    Chores,
     Idle,
     KillYoung,
     KillOldest,

@@ -7,6 +7,8 @@ internal static class ShopTables
 {
     public static void Print(IReadOnlyList<RoundResult> rounds)
     {
+        if (rounds is [{ Launch: not null }, ..])
+            PrintLaunches(rounds.ToLookup(round => round.System, round => round.Launch!));
         if (rounds is [{ Start: not null }, ..])
             PrintStart(rounds.ToLookup(round => round.System, round => round.Start!));
         var measured = rounds.SelectMany(round => round.Rates, (round, rate) => (round.System, rate));
@@ -16,6 +18,8 @@ internal static class ShopTables
             PrintRelays(rounds.Where(round => round.Relay is not null).ToLookup(round => round.System, round => round.Relay!));
         if (rounds.Any(round => round.Growth is not null))
             PrintGrowth(rounds.Where(round => round.Growth is not null));
+        if (rounds.Any(round => round.Chores.Count > 0))
+            PrintChores(rounds);
         if (rounds is [{ IdlePercent: not null }, ..])
             PrintIdle(rounds.ToLookup(round => round.System, round => round.IdlePercent!.Value));
     }
@@ -66,6 +70,29 @@ internal static class ShopTables
         {
             round.System, $"{growth.Entities:n0}", $"{growth.Few:f2}", $"{growth.Many / growth.Few:f2}", $"{growth.FewOpen:f2}",
             $"{growth.ManyOpen / growth.FewOpen:f2}", $"{growth.BuiltPerSecond:n0}",
+        });
+
+    private static void PrintLaunches(ILookup<string, Launch> systems) => Report.Table(
+        "Until three new nodes have each confirmed a write",
+        ["system", "rounds", "s", $"{systems.First().Key} ÷ this", "processor, s", $"{systems.First().Key} ÷ this"],
+        systems.Select(runs => new[]
+        {
+            runs.Key, $"{runs.Count()}", $"{Statistics.Median(runs.Select(run => run.Seconds)):f1}",
+            Statistics.Ratio(systems.First().Select(run => run.Seconds), runs.Select(run => run.Seconds)),
+            $"{Statistics.Median(runs.Select(run => run.CpuSeconds)):f1}",
+            Statistics.Ratio(systems.First().Select(run => run.CpuSeconds), runs.Select(run => run.CpuSeconds)),
+        }));
+
+    private static void PrintChores(IEnumerable<RoundResult> rounds) => Report.Table(
+        "Single operations",
+        ["what", "through", "system", "ms", "processor time of the nodes in all, ms"],
+        from round in rounds
+        from chore in round.Chores
+        group chore by (chore.What, chore.Through, round.System) into same
+        select new[]
+        {
+            same.Key.What, same.Key.Through, same.Key.System, $"{Statistics.Median(same.Select(chore => chore.Ms)):n1}",
+            $"{Statistics.Median(same.Select(chore => chore.CpuMs)):n0}",
         });
 
     private static void PrintStart(ILookup<string, DriveResult[]> systems) => Report.Table(

@@ -28,7 +28,8 @@ namespace Actors.Persistence;
 /// At the ninth level, a receipt can have a second id: see <see cref="EntityCommit.Alias"/>.
 /// It also parks a parcel that kills processes, and erases entities: see <see cref="ParcelMarks"/> and <see cref="Erasures"/>.
 /// At the tenth level, a commit has the rows of indexes: see <see cref="IndexedCommits"/>.
-/// It also knows which erasures are not complete: see <see cref="ErasureLedger"/>.
+/// It also knows which erasures are not complete, and commits transactions: see <see cref="ErasureLedger"/> and
+/// <see cref="TransactionCommands"/>.
 /// </para>
 /// </remarks>
 [StateMachineName(MachineNames.Journal)]

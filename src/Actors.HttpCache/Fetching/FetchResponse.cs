@@ -50,7 +50,7 @@ internal sealed class FetchResponse(Body body, CancellationTokenSource abort, Fu
             await next.Callback(next.State);
         _hasStarted = true;
         if (begun(this) is { } coding)
-            _encoder = new BodyEncoder(coding, body.IsKept, body.AppendAsync);
+            _encoder = new BodyEncoder(coding, body.IsKept, Headers.ContentLength, body.AppendAsync);
     }
 
     /// <summary>The application has written everything.</summary>

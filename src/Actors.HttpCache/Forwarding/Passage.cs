@@ -94,10 +94,11 @@ internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, HttpCa
         if (request.Headers.Range.Count > 0)
             return;     // its client may have some of the origin's bytes already
         var isPersonal = !HttpMethods.IsGet(request.Method) || !options.Harmless.AreAllOf(request.Headers);
+        var length = response.ContentLength;
         if (Compression.ForPassing(compresses, request.Headers, isPersonal, response.StatusCode, response.Headers) is not { } coding)
             return;
         var client = response.Body;
-        var encoder = new BodyEncoder(coding, isStored: false, client.WriteAsync);
+        var encoder = new BodyEncoder(coding, isStored: false, length, client.WriteAsync);
         _encoder = encoder;
         response.Body = new BodyStream(WriteAsync, client.FlushAsync);
 

@@ -47,7 +47,8 @@ internal sealed class EntityView(
     public async Task<EntityList> ListAsync(string type, string prefix, string after, int limit, CancellationToken cancellation)
     {
         var entity = declared.Durable[type];
-        var page = await _journal.IdsAsync(entity.Ids.Prefix + prefix, after, limit, onlyWithSkipped: false, cancellation)
+        var page = await _journal
+            .IdsAsync(entity.Ids.Prefix + prefix, after, limit, onlyWithSkipped: false, cancellation, withAutomatic: false)
             .ConfigureAwait(false);
         var ownership = new StreamOwnership(entity, host.Classes);
         var foreign = await ownership.FindForeignAsync(groups, page.Ids.Select(each => each.Id)).ConfigureAwait(false);

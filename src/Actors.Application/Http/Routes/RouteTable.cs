@@ -202,7 +202,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             r => BroadcastEndpoint.PostAsync(r.Context, r.BroadcastGroup)) { Body = Bytes, Answer = Json<BroadcastAnswer>() },
         new("GET", Broadcast, Right.Read, "listen",
             "Sends the messages that this node delivers. The type of an event is message or missed, and its data is {origin, "
-            + "incarnation, sequence, text}. Its id is its position, plus a large number for the node's run unless a log orders the group. "
+            + "incarnation, sequence, text}. Its id is its position if a log orders the group, and otherwise RUN-POSITION. "
             + "A reader that resumes with a run gets missed for what is not kept. One with a plain position gets the error compacted.",
             r => r.Get<BroadcastEndpoint>().GetAsync(r.Context, r.BroadcastGroup))
         { Parameters = ["after", Header("Last-Event-ID")], Answer = Events },

@@ -26,12 +26,14 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
     public IReadOnlyList<string> Plugins => plugins;
 
     /// <summary>The persistence ids with a prefix that come after an id, in the order of their UTF-8 bytes.</summary>
-    public async Task<IdPage> IdsAsync(string prefix, string after, int limit, bool onlyWithSkipped, CancellationToken cancellation)
+    /// <param name="withAutomatic">False saves a look-up for each id, and leaves out the automatic snapshots of entities.</param>
+    public async Task<IdPage> IdsAsync(
+        string prefix, string after, int limit, bool onlyWithSkipped, CancellationToken cancellation, bool withAutomatic = true)
     {
         var pages = await Task.WhenAll(Enumerable.Range(0, groups.Count).Select(async group =>
         {
             var journal = await ReaderAsync(group).ConfigureAwait(false);
-            return await journal.ListIdsAsync(prefix, after, limit, onlyWithSkipped, withAutomatic: true).ConfigureAwait(false);
+            return await journal.ListIdsAsync(prefix, after, limit, onlyWithSkipped, withAutomatic).ConfigureAwait(false);
         })).WaitAsync(cancellation).ConfigureAwait(false);
 
         // After the end of a group's page, that group may have ids that were not read. So the merged page ends there too.

@@ -14,16 +14,17 @@ internal static class Listings
         var withAutomatic = reader.Remaining > 0 && reader.Bool();
         byte[] from = after.Span.SequenceCompareTo(prefix.Span) < 0 || after.IsEmpty ? KeyOf(prefix.Span) : [.. KeyOf(after.Span), 0];
         var rows = state.Scan(from, [.. KeyOf(prefix.Span), byte.MaxValue]);        // UTF-8 never has this byte
+        var hasSkipped = state.Scan(JournalKeys.Skipped(from.AsSpan(1)), [.. JournalKeys.Skipped(prefix.Span), byte.MaxValue]).Any();
         Page(rows, limit, answer, (row, item) =>
         {
             var id = row.Key.AsSpan(1);
-            var record = IdRecord.Of(state, id) ?? IdRecord.New;
+            var record = onlyWithSkipped ? IdRecord.Of(state, id) ?? IdRecord.New : IdRecord.Decode(row.Value);
             var automatic = withAutomatic ? EntitySnapshot.In(EntitySpace.Of(state, id)) : null;
             item.Block(id);
             item.Int64(record.Highest);
             item.Int64(record.Deleted);
             item.Int64(Math.Max(record.Snapshot, automatic?.Number ?? -1));
-            item.Int64(SkipMarks.CountOf(state, id));
+            item.Int64(hasSkipped ? SkipMarks.CountOf(state, id) : 0);
         });
 
         byte[] KeyOf(ReadOnlySpan<byte> id) => onlyWithSkipped ? JournalKeys.Skipped(id) : JournalKeys.Id(id);

@@ -1,4 +1,4 @@
-using Actors.Benchmarks.Systems;
+using Actors.Benchmarks.Load;
 
 namespace Actors.Benchmarks.Caches;
 
@@ -18,8 +18,10 @@ internal sealed class CompressionRun(CostsRun.Options options, Wrk wrk, CacheSer
             foreach (var kind in (string[])["passing", "stored"])
             {
                 var prefix = $"/{kind}-{size}/";
-                var rounds = Enumerable.Range(0, options.Rounds + 1)
-                    .Select(_ => (Ours: Rate(edge, prefix, "zstd"), Theirs: Rate(nginx, prefix, "gzip"))).ToList()[1..];
+                await Warmup.RunAsync(options.Warmup, seconds => Task.FromResult(Rate(edge, prefix, "zstd", seconds)));
+                var rounds = Enumerable.Range(0, options.Rounds)
+                    .Select(_ => (Ours: Rate(edge, prefix, "zstd", options.Seconds), Theirs: Rate(nginx, prefix, "gzip", options.Seconds)))
+                    .ToList();
                 var ratio = Statistics.Ratio(rounds.Select(round => round.Ours), rounds.Select(round => round.Theirs));
                 var bytes = await BytesAsync(edge, prefix, "zstd", cancellation) / await BytesAsync(nginx, prefix, "gzip", cancellation);
                 var rate = Statistics.Median(rounds.Select(round => round.Ours));
@@ -40,9 +42,9 @@ internal sealed class CompressionRun(CostsRun.Options options, Wrk wrk, CacheSer
             : throw new BenchmarkException($"{server.Name} does not answer {prefix} with {coding}");
     }
 
-    private double Rate(CacheServer server, string prefix, string coding)
+    private double Rate(CacheServer server, string prefix, string coding, double seconds)
     {
-        var result = wrk.Run(server.Url, prefix, "next", _requests, seed: 0, options.Seconds, coding);
+        var result = wrk.Run(server.Url, prefix, "next", _requests, seed: 0, seconds, coding);
         _requests += 2 * result.Requests;
         return result.PerSecond;
     }

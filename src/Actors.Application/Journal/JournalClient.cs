@@ -24,6 +24,9 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
 
     public TimeSpan Patience => patience;
 
+    /// <summary>Given for a client that fills the target of a move: see <see cref="JournalRequest.Copy"/>.</summary>
+    public long? MoveRun { get; init; }
+
     public bool SyncsSlowly => Batches.SyncsSlowly;
 
     public EntityJournal Entities => field ?? LazyInitializer.EnsureInitialized(ref field, () => new EntityJournal(this));
@@ -358,6 +361,14 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     /// <summary>Submits a command, in parts if it is too large for one entry.</summary>
     public async Task<ReadOnlyMemory<byte>> SubmitAsync(ByteWriter command)
     {
+        if (MoveRun is { } run)
+        {
+            var inner = command;
+            command = Begin(JournalRequest.Copy);
+            command.Int64(run);
+            command.Raw(inner.Written);
+        }
+
         var isOfEntities = ((JournalRequest)command.Written[0]).IsOfEntities();
         if (command.Length > Uploads.PartBytes + 64)
         {

@@ -3,6 +3,7 @@ using Actors.Persistence.EntityStore;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
 using Actors.Persistence.IndexStore;
+using Actors.Persistence.Moves;
 using Actors.Persistence.TransactionStore;
 using Actors.Replication;
 using Actors.Replication.Backlog;
@@ -28,7 +29,7 @@ namespace Actors.Persistence;
 /// At the ninth level, a receipt can have a second id: see <see cref="EntityCommit.Alias"/>.
 /// It also parks a parcel that kills processes, and erases entities: see <see cref="ParcelMarks"/> and <see cref="Erasures"/>.
 /// At the tenth level, a commit has the rows of indexes: see <see cref="IndexedCommits"/>.
-/// It also knows which erasures are not complete: see <see cref="ErasureLedger"/>.
+/// It also knows which erasures are not complete: see <see cref="ErasureLedger"/>. And it can move: see <see cref="MoveState"/>.
 /// </para>
 /// </remarks>
 [StateMachineName(MachineNames.Journal)]
@@ -78,6 +79,7 @@ internal sealed class JournalMachine
         JournalRequest.DeleteEvents or JournalRequest.DeleteSnapshots or JournalRequest.Found or JournalRequest.ChangeRoster => false,
         JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents or JournalRequest.DropKeptEvents => false,
         JournalRequest.DiscardImport or JournalRequest.ChangeErasures or JournalRequest.SettleTransactions => false,
+        JournalRequest.Move => command is [_, (byte)MoveStep.PutRows, ..],
         JournalRequest.ChangeIndex => command is not [_, (byte)IndexCommand.Drop, ..],
         JournalRequest.ChangeClaims => command is [_, (byte)ClaimStep.Take or (byte)ClaimStep.Add, ..],     // the first step decides
         _ => true,
@@ -122,6 +124,13 @@ internal sealed class JournalMachine
         if (request is JournalRequest.Assemble)
         {
             reader = new ByteReader(Uploads.Take(context.State, Content.Read(ref reader)));
+            request = (JournalRequest)reader.Byte();
+        }
+
+        MoveState.AdmitCommand(request, context.State);
+        if (request is JournalRequest.Copy && context.State.Level >= TenthLevel)
+        {
+            MoveState.AdmitCopy(run: reader.Int64(), context.State);
             request = (JournalRequest)reader.Byte();
         }
 
@@ -178,6 +187,8 @@ internal sealed class JournalMachine
             case JournalRequest.ChangeErasures when context.State.Level >= TenthLevel:
                 ErasureLedger.Apply(ref reader, context, answer);
                 break;
+            case JournalRequest.Move when context.State.Level >= TenthLevel: MoveCommands.Apply(ref reader, context, answer); break;
+            case JournalRequest.Move or JournalRequest.Copy or JournalRequest.ReadMove:
             case JournalRequest.CommitTransactions or JournalRequest.SettleTransactions or JournalRequest.ReadTransactions:
             case JournalRequest.ChangeIndex or JournalRequest.ChangeClaims or JournalRequest.ReadIndex:
             case JournalRequest.ChangeErasures or JournalRequest.ReadUpkeep or JournalRequest.ReadErasures:
@@ -202,6 +213,7 @@ internal sealed class JournalMachine
         var reader = new ByteReader(query.ToArray());
         var answer = new ByteWriter();
         var request = (JournalRequest)reader.Byte();
+        MoveState.AdmitQuery(request, state);
         switch (request)
         {
             case JournalRequest.ReadHighest: ReadHighest(ref reader, state, answer); break;
@@ -231,6 +243,7 @@ internal sealed class JournalMachine
             case JournalRequest.ReadEntity: EntityQueries.Answer(ref reader, state, answer); break;
             case JournalRequest.ReadIndex: IndexQueries.Answer(ref reader, state, answer); break;
             case JournalRequest.ReadTransactions: TransactionRows.Answer(ref reader, state, answer); break;
+            case JournalRequest.ReadMove: MovedRows.Answer(ref reader, state, answer); break;
             case JournalRequest.ReadOwners: StreamQueries.AnswerOwners(ref reader, state, answer); break;
             case JournalRequest.ReadLastErasures: StreamQueries.AnswerLastErasures(ref reader, state, answer); break;
             case JournalRequest.ReadDeletions: StreamQueries.AnswerDeletions(ref reader, state, answer); break;
@@ -251,7 +264,7 @@ internal sealed class JournalMachine
         JournalRequest.ReadSnapshot or JournalRequest.ReadPart or JournalRequest.ReadEntity => QueryReads.Lookup,
         JournalRequest.ReadTransactions => query is [_, (byte)TransactionQuery.Validate, ..] ? QueryReads.Lookup : QueryReads.Scan,
         JournalRequest.ReadIndex => IndexQueries.ReadsOf(query[1..]),
-        JournalRequest.ReadAll or JournalRequest.ReadSlice or JournalRequest.ReadIds => QueryReads.Scan,
+        JournalRequest.ReadAll or JournalRequest.ReadSlice or JournalRequest.ReadIds or JournalRequest.ReadMove => QueryReads.Scan,
         JournalRequest.ListIds or JournalRequest.ListSnapshots or JournalRequest.ReadDeletions => QueryReads.Scan,
         JournalRequest.ReadLastErasures or JournalRequest.CountEvents or JournalRequest.ScanEvents => QueryReads.Scan,
         JournalRequest.ReadSummaries or JournalRequest.ReadSummariesWithSums or JournalRequest.ReadErasures => QueryReads.Scan,
@@ -272,15 +285,28 @@ internal sealed class JournalMachine
             context.ContinueFrom(Math.Max(microseconds, context.Index + LeastJump));
         if (context.State.Level >= FourthLevel)
             Roster.OnAcceptedLoss(context);
-        IndexCatalog.DistrustClaims(context.State);
+        OnRestoredAlone(context);
     }
 
-    public void OnRestoredAlone(ApplyContext context) => IndexCatalog.DistrustClaims(context.State);
+    public void OnRestoredAlone(ApplyContext context)
+    {
+        IndexCatalog.DistrustClaims(context.State);
+        MoveState.DistrustCopy(context.State);
+    }
 
     public void OnRestored(ApplyContext context) => new Subscriptions(context, isRestored: true).Save();
 
     /// <summary>True when a page has no room for an item with <paramref name="next"/> bytes.</summary>
     public static bool IsFull(ByteWriter page, int next) => page.Length > 0 && page.Length + next > PageBytes;
+
+    /// <summary>Removes all rows, except for these and the layout.</summary>
+    public static void DeleteAllBut(IStateSpace state, params byte[][] keys)
+    {
+        byte[][] layout = [JournalKeys.Groups, JournalKeys.Separate, JournalKeys.BlocksFrom];
+        var kept = layout.Concat(keys).Select(key => (Key: key, Row: state.Get(key))).Where(each => each.Row is not null).ToList();
+        state.DeleteRange(JournalKeys.All.From, JournalKeys.All.To);
+        kept.ForEach(each => state.Put(each.Key, each.Row!));
+    }
 
     /// <summary>These commands begin with an id, and may change its history. <see cref="EventWrites"/> tells of its own ids.</summary>
     private static bool ChangesHistory(JournalRequest request) => request is JournalRequest.DeleteEvents or JournalRequest.SaveSnapshot

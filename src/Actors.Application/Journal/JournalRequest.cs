@@ -56,6 +56,12 @@ internal enum JournalRequest : byte
     /// <summary>An <see cref="EntityStore.ErasureStep"/>. From the tenth level on.</summary>
     ChangeErasures = 20,
 
+    /// <summary>A <see cref="Moves.MoveStep"/>. From the tenth level on.</summary>
+    Move = 21,
+
+    /// <summary>The run of a move, and then any command for its target. From the tenth level on.</summary>
+    Copy = 22,
+
     /// <summary>An <see cref="IndexStore.IndexCommand"/>. This and the next command need the tenth level.</summary>
     ChangeIndex = 30,
 
@@ -92,11 +98,13 @@ internal enum JournalRequest : byte
     ScanEvents = 87,
     ReadIndex = 90,
     ReadTransactions = 91,
+    ReadMove = 92,
 }
 
 internal static class JournalRequests
 {
     /// <summary>Such a command may store timers and messages, so its entry needs a wall time.</summary>
     public static bool IsOfEntities(this JournalRequest request) =>
-        request is JournalRequest.CommitEntities or JournalRequest.CommitTransactions or JournalRequest.SettleTransactions;
+        request is JournalRequest.CommitEntities or JournalRequest.CommitTransactions or JournalRequest.SettleTransactions
+            or JournalRequest.Move;
 }

@@ -21,10 +21,12 @@ public sealed partial class HostArchitectureTests
         ["CodeChecks"] = ["Entities", "NamedTypes"],
         ["Journal"] =
         [
-            "NamedTypes", "Entities/Store", "Failover", "Import", "Indexes/Store", "Leases", "PersistentActors", "Projections",
-            "Transactions/Store",
+            "NamedTypes", "Entities/Store", "Failover", "Import", "Indexes/Store", "Leases", "Moves/Store", "PersistentActors",
+            "Projections", "Transactions/Store",
         ],
-        ["Entities/Store"] = ["Indexes/Store", "Journal", "Transactions/Store"],
+        ["Entities/Store"] = ["Indexes/Store", "Journal", "Moves/Store", "Transactions/Store"],
+        ["Moves/Store"] = ["Entities/Store", "Import", "Journal"],
+        ["Moves"] = ["Entities/Store", "Journal", "Moves/Store", "Transactions"],
         ["Transactions/Store"] = ["Entities/Store", "Indexes/Store", "Journal"],
         ["Transactions"] = ["Entities", "Entities/Store", "Indexes", "Indexes/Store", "Journal", "Members", "Transactions/Store"],
         ["Indexes/Store"] = ["Entities/Store", "Journal", "Transactions/Store"],
@@ -53,8 +55,8 @@ public sealed partial class HostArchitectureTests
     private static readonly string[] Borders =
     [
         "AkkaCompletion", "ContractFile", "DeliveryReceiver", "DeliverySender", "Entities", "EntityIndex", "FailoverPlugin",
-        "GatedMailbox", "HeldJoins", "HostLogger", "HostParts", "MemoryTransport", "NodeServices", "PlanHosting", "PluginClient",
-        "ProjectionHosting", "RefusedPeers", "ReliableLinksHosting", "RepeatingAsk", "ReplicatedJournal", "ReplicatedLease",
+        "GatedMailbox", "HeldJoins", "HostLogger", "HostParts", "JournalMove", "MemoryTransport", "NodeServices", "PlanHosting",
+        "PluginClient", "ProjectionHosting", "RefusedPeers", "ReliableLinksHosting", "RepeatingAsk", "ReplicatedJournal", "ReplicatedLease",
         "ReplicatedReadJournal", "ReplicatedSnapshotStore", "ReplicationConnection", "ReplicationHosting", "ReplicationProbes",
         "RequestMemory", "SharedTransport", "StreamTransport", "TypedGroupRequests",
     ];

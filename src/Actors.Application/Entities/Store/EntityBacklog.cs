@@ -1,4 +1,5 @@
 using System.Text;
+using Actors.Persistence.Moves;
 using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.KeyValue;
@@ -42,6 +43,7 @@ internal sealed class EntityBacklog : IBacklogRows
     {
         if (EntitySpace.PrefixLength(step.Key) == 0)
             return "the target is no typed state machine";
+        MoveState.AdmitStep(step.Kind, context.State);
         var space = SpaceOf(step.Key, context.State, context);
         var key = Inner(step.Key).ToArray();
         if (Inbox.IsParcel(key))
@@ -136,7 +138,8 @@ internal sealed class EntityBacklog : IBacklogRows
     {
         var inbox = new Inbox(Current);
         var parcel = step is StepKind.Complete ? new Parcel(ParcelKind.EffectResult, command.ToArray()) : Parcel.Decode(command.ToArray());
-        if (parcel.Kind is ParcelKind.Message && inbox.CountFrom(parcel.From) >= EntityOutbox.Limit)
+        var isFull = parcel.Kind is ParcelKind.Message && inbox.CountFrom(parcel.From) >= EntityOutbox.Limit;
+        if (isFull && MoveState.PhaseOf(Current.Journal.State) is not MovePhase.Closed)     // a move waits until all channels are empty
             throw new NotNowException($"an entity of '{parcel.To.Type}' has not handled {EntityOutbox.Limit} messages of one sender");
         inbox.Append(parcel, Current.Trace);
     }

@@ -78,6 +78,9 @@ internal enum EntityRow : byte
 
     /// <summary>How far the search for the erasures of earlier levels has come.</summary>
     ErasureSearch = 66,
+
+    /// <summary>The group's <see cref="Moves.MoveState"/>.</summary>
+    Move = 67,
 }
 
 /// <summary>The part of the journal's state with the rows of one entity.</summary>
@@ -122,6 +125,9 @@ internal sealed class EntitySpace(IStateReader state, ApplyContext? context, byt
     /// <summary>0 for a key outside all spaces.</summary>
     public static int PrefixLength(ReadOnlySpan<byte> key) =>
         key is [JournalKeys.EntityKind, var high, var low, ..] ? Math.Min(key.Length, IdOffset + (high << 8) + low) : 0;
+
+    /// <summary>The persistence id in a whole key.</summary>
+    public static ReadOnlySpan<byte> IdIn(ReadOnlySpan<byte> key) => key[IdOffset..PrefixLength(key)];
 
     /// <summary>A key within a space.</summary>
     public static byte[] Key(EntityRow kind, ReadOnlySpan<byte> rest = default) => [(byte)kind, .. rest];

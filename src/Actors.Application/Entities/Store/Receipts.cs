@@ -38,7 +38,7 @@ internal sealed class Receipts
     public const int StoredByField = 7, AskedByEntityField = 14;
 
     /// <summary>A call is repeated for one minute. The rest is for a caller with a late clock.</summary>
-    private const long CallRetentionMs = 120_000;
+    public const long CallRetentionMs = 120_000;
 
     /// <summary>Receipts expire in so many steps of that time, so that few range deletions and scans reach the store.</summary>
     private const int Steps = 4;
@@ -92,10 +92,12 @@ internal sealed class Receipts
     /// <param name="key">Its key within the space.</param>
     public static void EraseToken(EntitySpace space, byte[] key, long erasure)
     {
-        var madeBy = space.Journal.State.Get(ErasingKey(space.WholeKey(key)));
-        if (madeBy is null || Cells.NumberIn(madeBy) != erasure)
+        if (ErasureBy(space.Journal.State, space.WholeKey(key)) != erasure)
             space.Put(key, Erased);
     }
+
+    /// <summary>The erasure that the request of a token's receipt has made; usually 0.</summary>
+    public static long ErasureBy(IStateReader state, byte[] receipt) => state.Get(ErasingKey(receipt)) is { } row ? Cells.NumberIn(row) : 0;
 
     /// <summary>Removes the answers that may quote erased data. Returns true when there may be more.</summary>
     public static bool Purge(IStateSpace state)
@@ -111,6 +113,9 @@ internal sealed class Receipts
 
         return receipts.EraseEarlyCalls(state) || EraseRepliesOfErasures(state);
     }
+
+    /// <summary>No call with a later time has a receipt.</summary>
+    public long LatestCall => _latestCall;
 
     /// <summary>True when the group has ever had an erasure.</summary>
     public bool HasSeenErasure => _erasedUpTo > 0;
@@ -290,7 +295,7 @@ internal sealed class Receipts
         _oldestToken = expired.Count < TokensPerCommand ? before : JournalKeys.NumberOf(expired[^1].AsSpan(0, end.Length));
     }
 
-    private void SaveTo(IStateSpace state)
+    public void SaveTo(IStateSpace state)
     {
         var writer = new ByteWriter(56);
         writer.Int64(_floor);

@@ -29,10 +29,7 @@ internal static class DiscardCommand
 
         var import = ImportState.Of(state);
         var last = import.LastPlace(counters);
-        byte[][] layout = [JournalKeys.Groups, JournalKeys.Separate, JournalKeys.BlocksFrom];
-        var kept = layout.Select(key => (Key: key, Row: state.Get(key))).Where(each => each.Row is not null).ToList();
-        state.DeleteRange(JournalKeys.All.From, JournalKeys.All.To);
-        kept.ForEach(each => state.Put(each.Key, each.Row!));
+        JournalMachine.DeleteAllBut(state);
         new JournalCounters(last, Ids: 0).Save(state);
 
         // The beat tells a running owner that its import has ended.

@@ -30,6 +30,7 @@ public static class JournalCopy
     /// lost, and events are read and written again with today's classes. <c>ImportFromSql</c> keeps all that.
     /// If the last event of an id is skipped, another kind of journal uses its sequence number again.
     /// An entity with waiting messages, timers or effects is refused. Receipts and automatic snapshots are not copied.
+    /// <see cref="JournalMove"/> carries all that between replicated journals.
     /// </remarks>
     /// <param name="system">An actor system with the settings of all four plugins, and the serializers of the events.</param>
     /// <param name="ids">

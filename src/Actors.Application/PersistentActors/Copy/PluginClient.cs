@@ -34,7 +34,8 @@ internal sealed class PluginClient(ActorSystem system, JournalPlugins plugins, C
         if (journal is not null && await journal.Entities.HasBacklogAsync(id).ConfigureAwait(false))
         {
             throw new InvalidOperationException(
-                $"'{id}' was not copied, because its messages, timers or effects would be lost: wait, or drop them with 'actors backlog'");
+                $"'{id}' was not copied, because its messages, timers or effects would be lost: wait, drop them with 'actors backlog', "
+                + $"or move the whole journal with {nameof(JournalMove)}");
         }
     }
 

@@ -1,0 +1,123 @@
+using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Backlog;
+using Actors.Wire;
+
+namespace Actors.Persistence.Moves;
+
+/// <summary>What a move has made of a group. The numbers are stored, so they stay.</summary>
+internal enum MovePhase : byte
+{
+    Open = 0,
+
+    /// <summary>A target that takes copies, and serves no actor.</summary>
+    Filling = 1,
+
+    /// <summary>A source that serves reads, and takes no new work.</summary>
+    Closed = 2,
+
+    /// <summary>A source whose data is in the target.</summary>
+    Moved = 3,
+}
+
+/// <summary>The part that one group has in a move.</summary>
+/// <param name="Run">Counts the calls that have begun. A later one fences all earlier ones.</param>
+/// <param name="Partner">The first group of the other journal. Empty when a source has gone back in time alone.</param>
+internal sealed record MoveState(MovePhase Phase, long Run, string Partner)
+{
+    public const string Fenced = "another call of JournalMove has begun meanwhile: make one at a time";
+
+    private static readonly byte[] Key = EntitySpace.SharedKey(EntityRow.Move);
+
+    private enum Field
+    {
+        Phase = 1,
+        Run = 2,
+        Partner = 3,
+    }
+
+    public string Refusal => Phase switch
+    {
+        MovePhase.Filling => $"the journal is an incomplete copy of '{Partner}': use that one until JournalMove.CompleteAsync has ended",
+        MovePhase.Closed => $"the journal is closed for its move to '{Partner}': if that has broken off, call JournalMove again",
+        _ => $"the journal has moved to '{Partner}': use the plugins of that journal",
+    };
+
+    public static MoveState In(IStateReader state) => Decode(state.Get(Key));
+
+    public static MoveState Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var move = new MoveState(MovePhase.Open, Run: 0, Partner: "");
+        for (var field = new FieldReader(bytes); field.Next();)
+        {
+            move = (Field)field.Number switch
+            {
+                Field.Phase => move with { Phase = (MovePhase)field.Int64() },
+                Field.Run => move with { Run = field.Int64() },
+                Field.Partner => move with { Partner = field.Text() },
+                _ => move,
+            };
+        }
+
+        return move;
+    }
+
+    /// <exception cref="NotNowException">A move keeps this command out. A refusal for good would count as an entity's decision.</exception>
+    public static void AdmitCommand(JournalRequest request, IStateReader state)
+    {
+        var changesData = request is JournalRequest.Write or JournalRequest.WriteMany or JournalRequest.DeleteEvents or JournalRequest.Mark
+            or JournalRequest.SaveSnapshot or JournalRequest.DeleteSnapshots or JournalRequest.Import or JournalRequest.DiscardImport
+            or JournalRequest.CommitEntities or JournalRequest.CommitTransactions or JournalRequest.MarkParcel
+            or JournalRequest.ChangeIndex or JournalRequest.ChangeClaims;
+        if (changesData && PhaseOf(state) is not MovePhase.Open)
+            throw new NotNowException(In(state).Refusal);
+    }
+
+    /// <exception cref="CommandRejectedException">A late write of an earlier run could replace newer data.</exception>
+    public static void AdmitCopy(long run, IStateReader state)
+    {
+        if (In(state) is not { Phase: MovePhase.Filling } move || move.Run != run)
+            throw new CommandRejectedException(Fenced);
+    }
+
+    /// <exception cref="CommandRejectedException">An actor, a list or a projection would take a part of the data for the whole.</exception>
+    public static void AdmitQuery(JournalRequest request, IStateReader state)
+    {
+        var needsAllData = request is JournalRequest.ReadHighest or JournalRequest.ReadSnapshot or JournalRequest.ReadEntity
+            or JournalRequest.ReadIndex or JournalRequest.ReadIds or JournalRequest.ReadAll or JournalRequest.ReadSlice
+            or JournalRequest.CountEvents or JournalRequest.ScanEvents or JournalRequest.ReadEvents;
+        if (needsAllData && PhaseOf(state) is MovePhase.Filling or MovePhase.Moved)
+            throw new CommandRejectedException(In(state).Refusal);
+    }
+
+    /// <exception cref="NotNowException">During a move, only the messages in channels reach their end.</exception>
+    public static void AdmitStep(StepKind step, IStateReader state)
+    {
+        var isOfChannel = step is StepKind.Deliver or StepKind.Confirm or StepKind.Return or StepKind.Park or StepKind.Restamp
+            or StepKind.Forget or StepKind.Close;
+        if (!isOfChannel && PhaseOf(state) is not MovePhase.Open)
+            throw new NotNowException(In(state).Refusal);
+    }
+
+    public static MovePhase PhaseOf(IStateReader state) => JournalCounters.Of(state).Move;
+
+    /// <summary>The target may have events that this group has lost, and whose numbers it will use again.</summary>
+    public static void DistrustCopy(IStateSpace state)
+    {
+        if (In(state) is { Run: > 0, Phase: MovePhase.Open or MovePhase.Closed } move)
+            (move with { Partner = "" }).Save(state);
+    }
+
+    public byte[] Encode() => FieldWriter.Encode(fields =>
+    {
+        fields.Int64((int)Field.Phase, (long)Phase);
+        fields.Int64((int)Field.Run, Run);
+        fields.Text((int)Field.Partner, Partner);
+    });
+
+    public void Save(IStateSpace state)
+    {
+        state.Put(Key, Encode());
+        (JournalCounters.Of(state) with { Move = Phase }).Save(state);
+    }
+}

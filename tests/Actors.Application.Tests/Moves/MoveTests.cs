@@ -1,0 +1,183 @@
+using Actors.Application.Tests.Durable;
+using Actors.Persistence.EntityStore;
+using Actors.Persistence.Moves;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Akka.Hosting;
+
+namespace Actors.Application.Tests.Moves;
+
+[Gate]
+public sealed class MoveTests : MoveTest
+{
+    [Fact]
+    public async Task What_the_source_finishes_after_a_broken_move_does_not_happen_again()
+    {
+        Knobs.IsAway = true;
+        await StartAsync(groups: 1, hasMoved: false);
+        await RunAsync("later gone record never; soon due away, record timer; send bob away, record message");
+        await BreakOffAsync();
+        Knobs.IsAway = false;
+        await RunAsync("cancel gone");
+        await BecomesAsync("ann", "timer");
+        await BecomesAsync("bob", "message");
+
+        await CompleteAsync();
+
+        Assert.Empty(await TargetBacklogAsync(BacklogList.Timers));
+        Assert.Empty(await TargetBacklogAsync(BacklogList.Messages));
+    }
+
+    [Fact]
+    public async Task Messages_that_wait_in_a_channel_behind_a_full_inbox_arrive_once_and_in_order()
+    {
+        Knobs.IsAway = true;
+        await StartAsync(groups: 2, hasMoved: false);
+        await RunAsync("record first");
+        var other = IdInOtherGroup("book-");
+        await RunAsync($"send {other} away");
+        for (var hundred = 0; hundred < 11; hundred++)
+            await RunAsync($"times 100 send {other} record {hundred}.#");
+
+        await CompleteAsync();
+        Knobs = new Knobs();
+        await StartAsync(groups: 2, hasMoved: true);
+
+        await BecomesAsync(other, [.. Enumerable.Range(0, 1_100).Select(number => $"{number / 100}.{number % 100}")]);
+    }
+
+    [Fact]
+    public async Task A_large_reply_and_the_large_snapshot_of_deleted_events_move_too()
+    {
+        await StartAsync(groups: 1, hasMoved: false);
+        var first = await RunAsync($"times 500 record #{new string('x', 200)}", token: "large");
+        var lines = await RunAsync("times 500 record #");
+        var group = await Journal.WriterAsync("book-ann");
+        var snapshot = (await group.Entities.ReadStartAsync("book-ann")).Snapshot!;
+        Assert.True(snapshot.Content.Parts > 1);
+        await group.DeleteAsync("book-ann", Math.Min(snapshot.Number, 400));
+        await BreakOffAsync();
+
+        await CompleteAsync();
+        await StartAsync(groups: 1, hasMoved: true);
+
+        Assert.Equal(lines, await RunAsync());
+        Assert.Equal(first, await RunAsync($"times 500 record #{new string('x', 200)}", token: "large"));
+    }
+
+    [Fact]
+    public async Task A_call_without_a_token_that_is_repeated_after_the_move_does_not_run_again()
+    {
+        await StartAsync(groups: 1, hasMoved: false);
+        var call = RequestId.New();
+        await AttemptAsync("record a", call);
+
+        await CompleteAsync();
+        await StartAsync(groups: 1, hasMoved: true);
+
+        Assert.Contains("it may have counted", (await AttemptAsync("record a", call, isRepetition: true)).Reason);
+        Assert.Equal(["a"], await RunAsync());
+    }
+
+    [Fact]
+    public async Task An_erasure_between_the_copies_reaches_the_target_and_its_ledger()
+    {
+        await StartAsync(groups: 1, hasMoved: false);
+        await RunAsync("record secret", token: "before");
+        await PrepareAsync();
+        await RunAsync("erase; record anew", token: "erasing");
+        await RunAsync("record later");
+
+        await CompleteAsync();
+        await StartAsync(groups: 1, hasMoved: true);
+
+        var group = await Target.ReaderAsync("book-ann");
+        Assert.Equal(["anew"], await RunAsync("erase; record anew", token: "erasing"));
+        Assert.Contains("erased", (await Record.ExceptionAsync(() => RunAsync("record secret", token: "before"))).Message);
+        Assert.Equal(["anew", "later"], await RunAsync());
+        Assert.Equal([3, 4], (await group.ReadAsync("book-ann", 1, 4)).Events.Select(stored => stored.Number));
+        Assert.Equal("book-ann", Assert.Single(await new ErasureJournal(group).ReadOpenAsync()).Id);
+    }
+
+    [Fact]
+    public async Task Neither_an_incomplete_target_nor_a_moved_source_serves_an_actor()
+    {
+        await StartAsync(groups: 1, hasMoved: false);
+        await RunAsync("record a; later timer record b");
+        await PrepareAsync();
+        var early = await Assert.ThrowsAsync<OperationFailedException>(() => Target.Unchecked[0].Entities.ReadStartAsync("book-ann"));
+
+        await CompleteAsync();
+
+        var late = await Assert.ThrowsAsync<OperationFailedException>(() => Journal.Unchecked[0].HighestAsync("book-ann"));
+        Assert.Contains("the journal is an incomplete copy of 'persistence'", early.Message);
+        Assert.Contains("the journal has moved to 'persistence.large'", late.Message);
+        Assert.Empty((await Journal.Unchecked[0].ListIdsAsync("", "", 10, onlyWithSkipped: false)).Ids);
+        Assert.Empty(await BacklogAsync(BacklogList.Timers));
+    }
+
+    [Fact]
+    public async Task A_later_call_fences_one_that_hangs_and_opens_its_source()
+    {
+        await StartAsync(groups: 2, hasMoved: false);
+        await RunAsync("record a");
+        await PrepareAsync();
+        var closed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var hanging = (await MoveRun.CreateAsync(Journal, Target)).CompleteAsync(HangAsync, CancellationToken.None);
+        await closed.Task;
+        var write = RunAsync("record b");
+
+        await PrepareAsync();
+        Assert.Equal(["a", "b"], await write);
+        Knobs.Go.SetResult();
+
+        Assert.EndsWith(MoveState.Fenced, (await Assert.ThrowsAsync<OperationFailedException>(() => hanging)).Message);
+        Assert.Equal(["a", "b", "c"], await RunAsync("record c"));
+
+        Task HangAsync(CancellationToken _)
+        {
+            closed.SetResult();
+            return Knobs.Go.Task;
+        }
+    }
+
+    [Fact]
+    public async Task A_call_after_a_crash_finishes_a_move_that_was_decided()
+    {
+        await StartAsync(groups: 2, hasMoved: false);
+        await RunAsync("record a");
+        await BreakOffAsync();
+        var state = (await MovingGroup.StatusAsync(Journal.Unchecked[0])).State;
+        await Task.WhenAll(Journal.Unchecked.Select(group => new MovingGroup(group, state).SetAsync(MovePhase.Closed)));
+        await new MovingGroup(Journal.Unchecked[0], state).SetAsync(MovePhase.Moved);
+        await StartAsync(groups: 2, hasMoved: false);
+
+        await CompleteAsync();
+        await StartAsync(groups: 2, hasMoved: true);
+        await RunAsync("record b");
+        await CompleteAsync();
+
+        await StartAsync(groups: 2, hasMoved: true);
+        Assert.Equal(["a", "b"], await RunAsync());
+    }
+
+    [Theory]
+    [InlineData("inmem", "", "'akka.persistence.journal.inmem' is no replicated journal")]
+    [InlineData("replicated", "", "both use group 'persistence'")]
+    [InlineData("large", "", "'persistence.large' has data of its own")]
+    [InlineData("large", "Actors.Application.Tests.Durable.Errand, Actors.Application.Tests", "has no event adapter for")]
+    public async Task A_target_that_cannot_take_the_data_is_refused(string target, string adapted, string refusal)
+    {
+        var hocon = adapted is "" ? "" : $$"""
+            {{From}}.event-adapters.same = "Akka.Persistence.Journal.IdentityEventAdapter, Akka.Persistence"
+            {{From}}.event-adapter-bindings { "{{adapted}}" = same }
+            """;
+        await StartAsync(groups: 1, hasMoved: false, actors => actors.ConfigureAkka(akka => akka.AddHocon(hocon, HoconAddMode.Prepend)));
+        await (await Hosting.HostParts.Of(App.System).Journals.DataOf(To).WriterAsync("own")).SkipAsync("own", 1);
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => JournalMove.CompleteAsync(App.System, From, $"akka.persistence.journal.{target}"));
+
+        Assert.Contains(refusal, failure.Message);
+    }
+}

@@ -16,6 +16,8 @@ public static class JournalMove
     /// <summary>A slice may report a lag of zero for so long after its last read.</summary>
     private static readonly TimeSpan LagDelay = TimeSpan.FromSeconds(7);
 
+    private static readonly TimeSpan LevelPoll = TimeSpan.FromMilliseconds(100);
+
     /// <summary>Copies the events and snapshots that the target lacks, while the application runs. The target serves nobody yet.</summary>
     /// <remarks>It also opens a source that a broken <see cref="CompleteAsync"/> has left closed.</remarks>
     /// <param name="system">The actor system of a node with both plugins.</param>
@@ -63,13 +65,20 @@ public static class JournalMove
     private static async Task<JournalGroups> GroupsAsync(PluginData plugin)
     {
         await plugin.WriterAsync(id: "").ConfigureAwait(false);     // it stores the number of groups
-        foreach (var group in plugin.Known!.Unchecked)
-        {
-            if ((await group.LayoutAsync().ConfigureAwait(false)).Level < JournalMachine.TenthLevel)
-                throw new InvalidOperationException($"a move needs level 10 of group '{group.Group.Id}': finish the upgrade of its nodes");
-        }
-
+        await Task.WhenAll(plugin.Known!.Unchecked.Select(RequireLevelAsync)).ConfigureAwait(false);
         return plugin.Known;
+    }
+
+    // A new group begins below the level of its nodes.
+    private static async Task RequireLevelAsync(JournalClient group)
+    {
+        var start = group.Time.GetTimestamp();
+        while (!await group.Indexes.HasLevelAsync().ConfigureAwait(false))
+        {
+            if (group.Time.GetElapsedTime(start) > group.Patience)
+                throw new InvalidOperationException($"a move needs level 10 of group '{group.Group.Id}': finish the upgrade of its nodes");
+            await Task.Delay(LevelPoll, group.Time).ConfigureAwait(false);
+        }
     }
 
     /// <summary>A rebuild cannot tell which events have sent their messages. So all of them must have done that.</summary>

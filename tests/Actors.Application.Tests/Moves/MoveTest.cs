@@ -14,12 +14,16 @@ public abstract class MoveTest : DealTest
     private protected JournalGroups Target => HostParts.Of(App.System).Journals.DataOf(To).Known!;
 
     /// <param name="groups">Those of the source.</param>
-    private protected Task StartAsync(int groups, bool hasMoved, Action<ActorsBuilder>? more = null) => StartAsync(groups, actors =>
+    private protected async Task StartAsync(int groups, bool hasMoved, Action<ActorsBuilder>? more = null)
     {
-        actors.ConfigureAkka(akka => akka.WithJournalAndSnapshot(
-            new ReplicatedJournalOptions(hasMoved, "large") { Groups = 4 }, new ReplicatedSnapshotOptions(hasMoved, "large")));
-        more?.Invoke(actors);
-    });
+        await StartAsync(groups, actors =>
+        {
+            actors.ConfigureAkka(akka => akka.WithJournalAndSnapshot(
+                new ReplicatedJournalOptions(hasMoved, "large") { Groups = 4 }, new ReplicatedSnapshotOptions(hasMoved, "large")));
+            more?.Invoke(actors);
+        });
+        await HostParts.Of(App.System).Journals.DataOf(To).FindAsync();
+    }
 
     private protected Task PrepareAsync() => JournalMove.PrepareAsync(App.System, From, To);
 

@@ -1,9 +1,17 @@
+using System.Text;
 using Actors.Application.Tests.Durable;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Moves;
+using Actors.Persistence.Projections;
+using Actors.Persistence.TransactionStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Transactions;
+using Actors.Wire;
 using Akka.Hosting;
+using Akka.Persistence.Hosting;
+using Akka.Persistence.Journal;
+using Akka.Persistence.Query;
 
 namespace Actors.Application.Tests.Moves;
 
@@ -169,7 +177,7 @@ public sealed class MoveTests : MoveTest
     public async Task A_target_that_cannot_take_the_data_is_refused(string target, string adapted, string refusal)
     {
         var hocon = adapted is "" ? "" : $$"""
-            {{From}}.event-adapters.same = "Akka.Persistence.Journal.IdentityEventAdapter, Akka.Persistence"
+            {{From}}.event-adapters.same = "{{typeof(SameEvent).AssemblyQualifiedName}}"
             {{From}}.event-adapter-bindings { "{{adapted}}" = same }
             """;
         await StartAsync(groups: 1, hasMoved: false, actors => actors.ConfigureAkka(akka => akka.AddHocon(hocon, HoconAddMode.Prepend)));
@@ -179,5 +187,83 @@ public sealed class MoveTests : MoveTest
             () => JournalMove.CompleteAsync(App.System, From, $"akka.persistence.journal.{target}"));
 
         Assert.Contains(refusal, failure.Message);
+    }
+
+    [Fact]
+    public async Task A_source_that_has_begun_a_move_to_another_target_is_refused()
+    {
+        const string Other = "akka.persistence.journal.other";
+        await StartAsync(groups: 1, hasMoved: false, actors =>
+            actors.ConfigureAkka(akka => akka.WithJournal(new ReplicatedJournalOptions(isDefaultPlugin: false, "other"))));
+        await RunAsync("record a");
+        await PrepareAsync();
+        await JournalMove.PrepareAsync(App.System, From, Other);
+
+        Assert.Contains("has begun another move", (await Assert.ThrowsAsync<InvalidOperationException>(CompleteAsync)).Message);
+        Assert.Equal(["a", "b"], await RunAsync("record b"));
+    }
+
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 0)]
+    public async Task An_open_transaction_moves_whole_or_not_at_all(bool isDecided, int timers)
+    {
+        await StartAsync(groups: 2, hasMoved: false);
+        await RunAsync("record a", id: "other");
+        await PrepareAsync();
+        var other = IdInOtherGroup("book-");
+        var root = new RunRoot(Run: 7, "book-ann", Version: 0);
+        Assert.True((await Journal.TransactionsOf($"book-{other}").PrepareAsync(root, [await DraftAsync(other)])).IsStored);
+        var decision = new OpenRun(root, [$"book-{other}"]);
+        if (isDecided)
+            Assert.True((await Journal.TransactionsOf("book-ann").CommitAndDecideAsync(decision, [await DraftAsync("ann")])).IsStored);
+
+        await CompleteAsync();
+
+        Assert.Equal(timers, (await TargetBacklogAsync(BacklogList.Timers)).Count);
+    }
+
+    [Fact]
+    public async Task A_sending_projection_that_is_behind_keeps_the_journal_where_it_is()
+    {
+        await StartAsync(groups: 1, hasMoved: false, actors => actors.AddProjection<Mails>("mails")
+            .ConfigureAkka(akka => akka.AddHocon($"{From}.timeout = 10 s", HoconAddMode.Prepend)));
+        await RunAsync("record a");
+        await App.System.WaitForProjectionAsync("mails", "book-ann", DiaryApp.Patience);
+        await App.System.GetProjections().PauseAsync("mails");
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(CompleteAsync);
+
+        Assert.StartsWith("projection 'mails' has not handled all events", failure.Message);
+        Assert.Equal(["a", "b"], await RunAsync("record b"));
+    }
+
+    /// <summary>A draft that sets one timer.</summary>
+    private async Task<JournalPart> DraftAsync(string id)
+    {
+        var commit = new EntityCommit
+        {
+            PersistenceId = Encoding.UTF8.GetBytes($"book-{id}"),
+            Head = new EntityHead(Version: 0, RepeatedUpTo: 0, "books", id),
+            Timers = { new TimerChange("drafted", new byte[8], Delay: 3_600_000) },
+        };
+        var bytes = new ByteWriter();
+        commit.Write(bytes);
+        var shard = new TermKey("books", "drafts");
+        var term = await Journal.TransactionsOf($"book-{id}").BeginTermAsync(shard);
+        return new JournalPart($"book-{id}", Version: 0, new Draft(shard, term, new Content(Upload: 0, Parts: 0, bytes.Memory)));
+    }
+
+    [KeepsNoPersonalData]
+    internal sealed class Mails : AtLeastOnceProjection
+    {
+        protected override Task HandleAsync(EventEnvelope envelope, CancellationToken cancellation) => Task.CompletedTask;
+    }
+
+    public sealed class SameEvent : IWriteEventAdapter
+    {
+        public string Manifest(object evt) => "";
+
+        public object ToJournal(object evt) => evt;
     }
 }

@@ -67,7 +67,7 @@ internal sealed class HistoryCopy(JournalGroups source, JournalGroups target, lo
     }
 
     /// <summary>Cuts a page where numbers are missing, and before each event in parts, so that few of those are in memory.</summary>
-    private static IEnumerable<List<StoredEvent>> Runs(IEnumerable<StoredEvent> events)
+    private static List<List<StoredEvent>> Runs(IEnumerable<StoredEvent> events)
     {
         List<List<StoredEvent>> runs = [];
         foreach (var stored in events)

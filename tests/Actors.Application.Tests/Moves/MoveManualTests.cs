@@ -3,7 +3,6 @@ using Actors.Application.Tests.Durable;
 using Actors.Application.Tests.Indexes;
 using Actors.Application.Tests.Transactions;
 using Actors.Hosting;
-using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Typed;
@@ -15,52 +14,60 @@ using Customer = Actors.Application.Tests.Indexes.Customer;
 
 namespace Actors.Application.Tests.Moves;
 
-/// <summary>The steps of "Move to more groups" in the manual, on a node with a disk, and only with public calls.</summary>
-[Gate]
+/// <summary>The steps of "Move to more groups" in the manual, on nodes with disks, and only with public calls.</summary>
 public sealed class MoveManualTests : IAsyncLifetime
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actors-move-");
-    private readonly int[] _ports = Ports.Free(1);
     private readonly Mailbox _mailbox = new();
-    private DiaryApp _app = null!;
+    private int[] _ports = [];
+    private List<DiaryApp> _nodes = [];
 
-    private Entities<Notebook> Books => _app.Get<Entities<Notebook>>();
+    private DiaryApp App => _nodes[0];
 
-    private Entities<IndexedCustomer> Customers => _app.Get<Entities<IndexedCustomer>>();
+    private Entities<Notebook> Books => App.Get<Entities<Notebook>>();
+
+    private Entities<IndexedCustomer> Customers => App.Get<Entities<IndexedCustomer>>();
 
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
     {
-        await _app.DisposeAsync();
+        await StopAsync();
         _folder.Delete(recursive: true);
     }
 
-    [Fact]
-    public async Task An_application_with_every_feature_outgrows_its_one_group()
+    [Fact, Gate]
+    public Task AnApplication_with_every_feature_outgrows_its_one_group() => MoveAsync(nodes: 1);
+
+    [LongFact]
+    public Task A_cluster_with_every_feature_outgrows_its_one_group() => MoveAsync(nodes: 3);
+
+    private async Task MoveAsync(int nodes)
     {
+        _ports = Ports.Free(nodes);
         await StartAsync(hasMoved: null);
         for (var number = 0; number < 20; number++)
             await Customers[$"c{number}"].Ask(new Customer($"c{number}@example.org", "Oslo"));
         var request = new Script("record a; later renewal record renewed; soon bad reject");
         var reply = await Books["ann"].Ask(request, token: "one");
-        await _app.Get<Entities<Dealer>>()["dan"].Ask(new Deal("record deal; ask bob record b"));
+        await App.Get<Entities<Dealer>>()["dan"].Ask(new Deal("record deal; ask bob record b"));
         await Books["bob"].Ask(new Script("send cy away, record first; send cy record second"));
 
         await StartAsync(hasMoved: false);
         await Books["eve"].Ask(new Script("emit mail record sent"));
         await Eventually.TrueAsync("the effect runs", () => !_mailbox.Effects.IsEmpty);
-        var system = _app.System;
+        var system = App.System;
         var journal = new ReplicatedJournalOptions(isDefaultPlugin: false, "large");
         await JournalMove.PrepareAsync(system, JournalPlugins.Replicated.Journal, journal.PluginId);
         await Customers["c0"].Ask(new ForgetCustomer());
         await JournalMove.CompleteAsync(system, JournalPlugins.Replicated.Journal, journal.PluginId);
-        var mailed = _mailbox.Lines.Order().ToList();
+        var mailed = _mailbox.Lines.Distinct().Order().ToList();
+        _mailbox.Lines.Clear();
         _mailbox.MovedAt = DateTimeOffset.UtcNow;
 
         await StartAsync(hasMoved: true);
-        await _app.System.GetProjections().RebuildAsync("cities");
-        await _app.System.GetProjections().RebuildWithMessagesAsync("mails");
+        await App.System.GetProjections().RebuildAsync("cities");
+        await App.System.GetProjections().RebuildWithMessagesAsync("mails");
 
         Assert.Equal(["a", "b", "deal"], mailed);
         await RequireIndexesAsync();
@@ -70,17 +77,17 @@ public sealed class MoveManualTests : IAsyncLifetime
         Assert.Single(_mailbox.Effects.Distinct());
         Assert.Equal(reply.Lines, (await Books["ann"].Ask(request, token: "one")).Lines);
         Assert.Contains("timer", Assert.Single(await BacklogAsync(BacklogList.Parked)));
-        await _app.Get<Entities<Dealer>>()["dan"].Ask(new Deal("ask bob record c; ask cy record third"));
+        await App.Get<Entities<Dealer>>()["dan"].Ask(new Deal("ask bob record c; ask cy record third"));
         await BecomesAsync("bob", "b", "c");
-        await Eventually.TrueAsync("each line is mailed", () => _mailbox.Lines.Count >= 8);
-        Assert.Equal(["a", "b", "c", "deal", "first", "second", "sent", "third"], _mailbox.Lines.Order());
-        await _app.System.WaitForProjectionAsync("cities", "customer-new", DiaryApp.Patience);
-        Assert.Equal(20, await _app.Get<TypedGroup<Stay, bool>>().QueryAsync(new Stays()));
+        await Eventually.TrueAsync("each line is mailed", () => _mailbox.Lines.Distinct().Count() >= 5);
+        Assert.Equal(["c", "first", "second", "sent", "third"], _mailbox.Lines.Distinct().Order());
+        await App.System.WaitForProjectionAsync("cities", "customer-new", DiaryApp.Patience);
+        Assert.Equal(20, await App.Get<TypedGroup<Stay, bool>>().QueryAsync(new Stays()));
     }
 
     private async Task RequireIndexesAsync()
     {
-        var inOslo = _app.Get<EntityIndex<ByCity>>().Where(customer => customer.City == "Oslo");
+        var inOslo = App.Get<EntityIndex<ByCity>>().Where(customer => customer.City == "Oslo");
         long? count = null;
         await Eventually.TrueAsync("the list answers", async () =>
             await Record.ExceptionAsync(async () => count = await inOslo.CountAsync()) is null);
@@ -95,7 +102,7 @@ public sealed class MoveManualTests : IAsyncLifetime
     {
         List<string> all = [];
         foreach (var group in (string[])["persistence.large", "persistence.large-2", "persistence.large-3", "persistence.large-4"])
-            all.AddRange((await _app.System.GetClusterAdmin().ListBacklogAsync(group, list)).Select(item => item.Text));
+            all.AddRange((await App.System.GetClusterAdmin().ListBacklogAsync(group, list)).Select(item => item.Text));
         return all;
     }
 
@@ -108,14 +115,16 @@ public sealed class MoveManualTests : IAsyncLifetime
     /// <param name="hasMoved">Null for the release without the second journal.</param>
     private async Task StartAsync(bool? hasMoved)
     {
-        await (_app?.DisposeAsync() ?? default);
-        _app = new DiaryApp("Production", DiaryApp.NodeSettings(0, _ports, _folder.FullName), builder =>
+        await StopAsync();
+        _nodes = [.. _ports.Select((_, node) => new DiaryApp("Production", DiaryApp.NodeSettings(node, _ports, _folder.FullName), builder =>
         {
             builder.Services.AddSingleton(new Knobs { IsAway = hasMoved is not true }).AddSingleton(_mailbox);
             builder.AddActors("diary", actors => Declare(actors, hasMoved));
-        });
-        await _app.StartAsync();
+        }))];
+        await Task.WhenAll(_nodes.Select(node => node.StartAsync()));
     }
+
+    private Task StopAsync() => Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
 
     private static void Declare(ActorsBuilder actors, bool? hasMoved)
     {

@@ -10,6 +10,7 @@ using Akka.Hosting;
 using Akka.Persistence.Hosting;
 using Akka.Persistence.Query;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Customer = Actors.Application.Tests.Indexes.Customer;
 
 namespace Actors.Application.Tests.Moves;
@@ -122,6 +123,8 @@ public sealed class MoveManualTests : IAsyncLifetime
             builder.AddActors("diary", actors => Declare(actors, hasMoved));
         }))];
         await Task.WhenAll(_nodes.Select(node => node.StartAsync()));
+        await Eventually.TrueAsync("all groups have a leader", async () =>
+            (await MixedCluster.HealthAsync(App, "replication")).Status is HealthStatus.Healthy);
     }
 
     private Task StopAsync() => Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));

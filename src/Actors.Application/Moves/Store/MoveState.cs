@@ -84,9 +84,16 @@ internal sealed record MoveState(MovePhase Phase, long Run, string Partner)
     public static void AdmitQuery(JournalRequest request, IStateReader state)
     {
         var needsAllData = request is JournalRequest.ReadHighest or JournalRequest.ReadSnapshot or JournalRequest.ReadEntity
-            or JournalRequest.ReadIndex or JournalRequest.ReadIds or JournalRequest.ReadAll or JournalRequest.ReadSlice
+            or JournalRequest.ReadIndex or JournalRequest.ReadAll or JournalRequest.ReadSlice
             or JournalRequest.CountEvents or JournalRequest.ScanEvents or JournalRequest.ReadEvents;
-        if (needsAllData && PhaseOf(state) is MovePhase.Filling or MovePhase.Moved)
+        if (needsAllData)
+            RequireAllData(PhaseOf(state), state);
+    }
+
+    /// <inheritdoc cref="AdmitQuery"/>
+    public static void RequireAllData(MovePhase phase, IStateReader state)
+    {
+        if (phase is MovePhase.Filling or MovePhase.Moved)
             throw new CommandRejectedException(In(state).Refusal);
     }
 

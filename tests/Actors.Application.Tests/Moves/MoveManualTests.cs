@@ -38,7 +38,7 @@ public sealed class MoveManualTests : IAsyncLifetime
     }
 
     [Fact, Gate]
-    public Task AnApplication_with_every_feature_outgrows_its_one_group() => MoveAsync(nodes: 1);
+    public Task An_application_with_every_feature_outgrows_its_one_group() => MoveAsync(nodes: 1);
 
     [LongFact]
     public Task A_cluster_with_every_feature_outgrows_its_one_group() => MoveAsync(nodes: 3);

@@ -67,6 +67,9 @@ public sealed class MoveManualTests : IAsyncLifetime
         _mailbox.MovedAt = DateTimeOffset.UtcNow;
 
         await StartAsync(hasMoved: true);
+        var refusal = await Assert.ThrowsAsync<Replication.Operations.OperationFailedException>(
+            () => App.System.GetProjections().RebuildWithoutMessagesAsync("cities"));
+        Assert.Contains("now reads another journal", refusal.Message);
         await App.System.GetProjections().RebuildAsync("cities");
         await App.System.GetProjections().RebuildWithMessagesAsync("mails");
 

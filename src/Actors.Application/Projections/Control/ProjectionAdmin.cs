@@ -1,6 +1,7 @@
 using System.Text;
 using Actors.Hosting.Configuration;
 using Actors.Persistence;
+using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Timing;
@@ -109,9 +110,19 @@ public sealed class ProjectionAdmin
         OrderAsync(name, ProjectionOrder.Rebuild, cancellation);
 
     /// <summary>Rebuilds a state machine. Events that it has got before send no messages and emit no effects this time.</summary>
+    /// <remarks>It is refused for a projection that now reads another journal, because its offsets say nothing there.</remarks>
     /// <inheritdoc cref="StatusAsync"/>
-    public Task<ProjectionStatus> RebuildWithoutMessagesAsync(string name, CancellationToken cancellation = default) =>
-        OrderAsync(new ControlRequest.RebuildWithoutMessages(name), cancellation);
+    public async Task<ProjectionStatus> RebuildWithoutMessagesAsync(string name, CancellationToken cancellation = default)
+    {
+        var record = await ReadAsync(name, cancellation).ConfigureAwait(false);
+        if (_findDeclared?.Invoke(name) is { } declared && !Source.IsIn(record.Shape.Source, declared.Source.Plugin))
+        {
+            throw GroupOperator.Refused($"projection '{name}' now reads another journal, so it cannot tell which events have sent "
+                + "their messages: let it ignore those by their time, and rebuild it with --with-messages");
+        }
+
+        return await OrderAsync(new ControlRequest.RebuildWithoutMessages(name), cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>Lets one projection pass over one event, until its next rebuild. Its stopped slices continue.</summary>
     /// <inheritdoc cref="StatusAsync"/>

@@ -40,7 +40,7 @@ internal sealed class ReadModels(
     {
         var slice = record.Slices[IdSlice.Of(erasure.Id, record.Slices.Length).Index];
         var offset = slice.Report?.Offset is [_, ..] reported ? reported : record.Start;
-        var place = offset is [_, ..] ? SlicePlan.PlacesOf(offset).ElementAtOrDefault(group) : 0;
+        var place = offset is [_, ..] ? SliceOffset.Parse(offset).Places.ElementAtOrDefault(group) : 0;
         if (place >= erasure.Place && !record.IsClearing)
             return null;
         var task = record.TaskOf(slice);

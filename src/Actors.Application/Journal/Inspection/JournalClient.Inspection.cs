@@ -24,6 +24,18 @@ internal sealed partial class JournalClient
         return new IdPage(ids, hasMore);
     }
 
+    /// <summary>Reads all pages of <see cref="ListIdsAsync"/>.</summary>
+    public async IAsyncEnumerable<IReadOnlyList<JournalId>> ListIdPagesAsync(string prefix)
+    {
+        const int IdsPerPage = 1_000;
+        for (var after = ""; after is not null;)
+        {
+            var page = await ListIdsAsync(prefix, after, IdsPerPage, onlyWithSkipped: false).ConfigureAwait(false);
+            yield return page.Ids;
+            after = page.HasMore ? page.Ids[^1].Id : null;
+        }
+    }
+
     /// <summary>Reads a page of the snapshots of an id, the oldest first.</summary>
     public async Task<(IReadOnlyList<StoredSnapshot> Snapshots, bool HasMore)> ListSnapshotsAsync(string id, long from, int limit)
     {

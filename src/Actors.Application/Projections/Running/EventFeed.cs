@@ -1,5 +1,3 @@
-using Actors.Replication;
-using Actors.Replication.Operations;
 using Akka.Persistence.Query;
 
 namespace Actors.Persistence.Projections;
@@ -22,10 +20,11 @@ internal sealed class EventFeed(
 
     private readonly Lock _lock = new();
     private readonly Lock _order = new();       // events enter the queue in the order of their offsets
-    private readonly Queue<PendingEvent> _events = [];
+    private readonly SliceScans _scans = new(parts, journal, subscriber, start, gaps);
+    private readonly Queue<FeedEntry> _entries = [];
     private readonly long?[] _endSeenAt = new long?[journal.Count];     // for each group, when the last read began that has found its end
     private readonly long?[] _firstEnd = new long?[journal.Count];      // the end that its first read has found, once the feed is there
-    private readonly long[] _reached = [.. start.Places];       // with the scan, the offset of the last event that has entered
+    private readonly long[] _reached = [.. start.Places];       // the places of the last entry's offset
     private ScanPosition? _scan = start.Scan;
     private TaskCompletionSource? _changed;
     private Exception? _failure;
@@ -38,16 +37,19 @@ internal sealed class EventFeed(
         {
             lock (_lock)
             {
-                if (_events.Count == 0)
+                if (_entries.Count == 0)
                     return _failure is null && Array.TrueForAll(_endSeenAt, IsRecent) ? TimeSpan.Zero : null;
-                if (_events.Any(pending => pending.Scan is not null || pending.EndsScan))
+
+                // During a scan, the age of the next event says nothing about those that are left.
+                var events = _entries.OfType<PendingEvent>().Where(pending => pending.Scan is null).ToList();
+                if (events.Count < _entries.Count)
                     return null;
 
                 // A silent group may have events from any time since its end was seen.
-                var silent = _endSeenAt.Where((at, group) => !IsRecent(at) && _events.All(pending => pending.Group != group)).ToList();
+                var silent = _endSeenAt.Where((at, group) => !IsRecent(at) && events.All(pending => pending.Group != group)).ToList();
                 if (silent.Contains(null))
                     return null;
-                var oldest = new TimeSpan(Math.Max(0, parts.Time.GetUtcNow().UtcTicks - _events.Min(pending => pending.Timestamp)));
+                var oldest = new TimeSpan(Math.Max(0, parts.Time.GetUtcNow().UtcTicks - events.Min(pending => pending.Timestamp)));
                 return silent.Select(at => parts.Time.GetElapsedTime(at!.Value)).Append(oldest).Max();
             }
         }
@@ -55,50 +57,50 @@ internal sealed class EventFeed(
 
     public void Start(CancellationToken stop)
     {
-        // An offset has room for one scan. It is finished first, also if the settings have changed.
-        List<int> scanned = start.Scan is { } unfinished ? [unfinished.Group] : [];
-        foreach (var group in Enumerable.Range(0, journal.Count).Where(group => group != start.Scan?.Group))
-        {
-            if (parts.Settings.Order is EventOrder.PerId && start.Places[group] == 0)
-                scanned.Add(group);
-            else
-                _ = ReadAsync(group, stop);
-        }
-
+        var scanned = _scans.Groups();
+        foreach (var group in Enumerable.Range(0, journal.Count).Except(scanned))
+            _ = ReadAsync(group, stop);
         _ = ScanAllAsync(scanned, stop);
     }
 
     /// <summary>Waits for the first reads. True when they have found no event.</summary>
     public async Task<bool> IsEmptyAsync(CancellationToken stop)
     {
-        await UntilAsync(() => _events.Count > 0 || _failure is not null || !_endSeenAt.Contains(null), stop).ConfigureAwait(false);
+        await UntilAsync(() => _entries.Count > 0 || _failure is not null || !_endSeenAt.Contains(null), stop).ConfigureAwait(false);
         lock (_lock)
-            return _events.Count == 0 && _failure is null;
+            return _entries.Count == 0 && _failure is null;
     }
 
     /// <summary>True when all events are removed that the journal had at the feed's start. False when there is other work first.</summary>
     public async Task<bool> HasCaughtUpAsync(CancellationToken stop)
     {
-        await UntilAsync(() => _events.Count > 0 || _failure is not null || !_firstEnd.Contains(null), stop).ConfigureAwait(false);
+        await UntilAsync(() => _entries.Count > 0 || _failure is not null || !_firstEnd.Contains(null), stop).ConfigureAwait(false);
         lock (_lock)
-            return _failure is null && !_firstEnd.Contains(null) && _events.All(pending => pending.Place > _firstEnd[pending.Group]);
+            return _failure is null && !_firstEnd.Contains(null) && _entries.All(entry => entry.Place > _firstEnd[entry.Group]);
     }
 
     /// <summary>Lets <see cref="PeekAsync"/> throw.</summary>
     public void Fail(Exception failure) => Change(() => _failure ??= failure);
 
-    /// <summary>Waits for events, and returns the first ones. They stay in the feed.</summary>
-    public async Task<PendingEvent[]> PeekAsync(int limit, CancellationToken stop)
+    /// <summary>Waits for an entry, and returns it. It stays in the feed.</summary>
+    public async Task<FeedEntry> PeekAsync(CancellationToken stop)
     {
-        await UntilAsync(() => _events.Count > 0 || _failure is not null, stop).ConfigureAwait(false);
+        await UntilAsync(() => _entries.Count > 0 || _failure is not null, stop).ConfigureAwait(false);
         lock (_lock)
-            return _failure is null ? [.. _events.Take(limit)] : throw _failure;
+            return _failure is null ? _entries.Peek() : throw _failure;
+    }
+
+    /// <summary>The first events, up to the next end of a scan. They stay in the feed.</summary>
+    public PendingEvent[] FirstEvents(int limit)
+    {
+        lock (_lock)
+            return [.. _entries.Take(limit).TakeWhile(entry => entry is PendingEvent).Cast<PendingEvent>()];
     }
 
     public void Remove(int count) => Change(() =>
     {
         for (var i = 0; i < count; i++)
-            _bytes -= _events.Dequeue().Bytes;
+            _bytes -= (_entries.Dequeue() as PendingEvent)?.Bytes ?? 0;
     });
 
     private async Task ScanAllAsync(List<int> groups, CancellationToken stop)
@@ -107,7 +109,8 @@ internal sealed class EventFeed(
         {
             foreach (var group in groups)
             {
-                await ScanAsync(group, stop).ConfigureAwait(false);
+                if (await _scans.FindCutAsync(group, stop).ConfigureAwait(false) is { } cut)
+                    await AddScanAsync(group, cut, stop).ConfigureAwait(false);
                 _ = ReadAsync(group, stop);
             }
         }
@@ -117,28 +120,21 @@ internal sealed class EventFeed(
         }
     }
 
-    /// <summary>Reads the events of a group up to a cut, in the store's order. Without a cut, it leaves all to the list.</summary>
-    private async Task ScanAsync(int group, CancellationToken stop)
+    private async Task AddScanAsync(int group, long cut, CancellationToken stop)
     {
-        var (tag, client) = (parts.Source.TagName, await journal.ReaderAsync(group).ConfigureAwait(false));
-        var unfinished = start.Scan?.Group == group ? start.Scan : null;
-        if ((unfinished?.Cut ?? await ScanQueries.FindCutAsync(client, subscriber, tag, stop).ConfigureAwait(false)) is not { } cut)
-            return;
-        await journal.ReaderAsync(group).ConfigureAwait(false);     // the first write may have fixed another number of groups
-        var from = unfinished is null ? ScanCursor.Start : new ScanCursor(unfinished.Id, unfinished.Number + 1);
-        for (var reading = ScanQueries.ReadPageAsync(client, subscriber, tag, cut, from); reading is not null;)
+        var client = await journal.ReaderAsync(group).ConfigureAwait(false);     // the first write may have fixed another number of groups
+        await foreach (var page in _scans.ReadAsync(group, cut, stop).ConfigureAwait(false))
         {
-            var page = await reading.ConfigureAwait(false);
-            if (page.Last < cut && !await client.GivesPlacesAboveAsync(cut).ConfigureAwait(false))
-                throw new OperationFailedException(Outcome.Unavailable, $"group '{client.Group.Id}' has answered from a replica that lags");
             await RoomAsync(stop).ConfigureAwait(false);
-            reading = page.Next is { } next ? ScanQueries.ReadPageAsync(client, subscriber, tag, cut, next) : null;
-            if (page.Gaps.Count > 0)
-                await gaps.OnIdsIncompleteAsync(group, page.Gaps, stop).ConfigureAwait(false);
-            await AddAsync(group, client, page.Events, cut, stop).ConfigureAwait(false);
+            await AddAsync(group, client, page, cut, stop).ConfigureAwait(false);
         }
 
-        EndScan(group, cut);
+        lock (_order)
+        {
+            _reached[group] = cut;
+            _scan = null;
+            Change(() => _entries.Enqueue(new ScanEnd(new SliceOffset([.. _reached])) { Group = group }));
+        }
     }
 
     private async Task ReadAsync(int group, CancellationToken stop)
@@ -222,19 +218,6 @@ internal sealed class EventFeed(
         }
     }
 
-    // The last event cannot bring this offset. A scan that is resumed may find none.
-    private void EndScan(int group, long cut)
-    {
-        var now = BitConverter.GetBytes(parts.Time.GetUtcNow().UtcTicks);
-        var end = new StoredEvent(Id: "", Number: 0, Place: cut, new EventRecord(Content: default, Tags: []), Marks: []);
-        lock (_order)
-        {
-            _reached[group] = cut;
-            _scan = null;
-            Enqueue([Pending(group, end, now, PassOver)]);
-        }
-    }
-
     private PendingEvent Pending(int group, StoredEvent stored, ReadOnlyMemory<byte> content, DecodeEvent decode)
     {
         Offset offset = _reached is [var only] ? new Sequence(only) : new GroupOffsets(_reached);
@@ -246,13 +229,13 @@ internal sealed class EventFeed(
         events.ForEach(pending => pending.Prepare());
         Change(() =>
         {
-            events.ForEach(_events.Enqueue);
+            events.ForEach(_entries.Enqueue);
             _bytes += events.Sum(pending => pending.Bytes);
         });
     }
 
     private Task RoomAsync(CancellationToken stop) =>
-        UntilAsync(() => _events.Count < 2 * parts.Settings.BatchSize && _bytes < MaxBytes, stop);
+        UntilAsync(() => _entries.Count < 2 * parts.Settings.BatchSize && _bytes < MaxBytes, stop);
 
     private async Task UntilAsync(Func<bool> holds, CancellationToken stop)
     {

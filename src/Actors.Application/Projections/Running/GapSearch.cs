@@ -6,8 +6,6 @@ namespace Actors.Persistence.Projections;
 /// <remarks>The journal forgets the places and tags of removed events. So an id also counts when they may have been the slice's.</remarks>
 internal sealed class GapSearch(ProjectionParts parts, JournalGroups journal, int group, Subscriber subscriber)
 {
-    private const int IdsPerPage = 1_000;
-
     private List<string> _withKeptEvents = [];
     private long? _searchedAt;
 
@@ -24,14 +22,12 @@ internal sealed class GapSearch(ProjectionParts parts, JournalGroups journal, in
 
         var start = parts.Time.GetTimestamp();
         List<string> kept = [];
-        for (var cursor = ""; cursor is not null;)
+        await foreach (var page in client.ListIdPagesAsync(prefix: "").ConfigureAwait(false))
         {
             stop.ThrowIfCancellationRequested();
-            var page = await client.ListIdsAsync(prefix: "", cursor, IdsPerPage, onlyWithSkipped: false).ConfigureAwait(false);
-            var ids = await OwnAmongAsync(page.Ids.Where(each => each.DeletedTo > 0).Select(each => each.Id)).ConfigureAwait(false);
+            var ids = await OwnAmongAsync(page.Where(each => each.DeletedTo > 0).Select(each => each.Id)).ConfigureAwait(false);
             if (await FindAmongAsync(client, ids, after, kept).ConfigureAwait(false) is { } id)
                 return id;
-            cursor = page.HasMore ? page.Ids[^1].Id : null;
         }
 
         _withKeptEvents = kept;

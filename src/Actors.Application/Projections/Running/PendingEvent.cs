@@ -7,30 +7,24 @@ using Akka.Persistence.Query;
 namespace Actors.Persistence.Projections;
 
 /// <summary>An event that a projection has read and not committed.</summary>
-/// <param name="offset">The offset of its slice when this event and all before it are committed.</param>
-internal sealed class PendingEvent(StoredEvent stored, ReadOnlyMemory<byte> content, Offset offset, DecodeEvent decode)
+/// <param name="offset">The places of <see cref="Offset"/>, as the application gets them.</param>
+internal sealed class PendingEvent(StoredEvent stored, ReadOnlyMemory<byte> content, Offset offset, DecodeEvent decode) : FeedEntry
 {
     private IReadOnlyList<EventEnvelope>? _envelopes;
 
     /// <summary>Throws the exception of the serializer or the adapter, if the event cannot be read.</summary>
     public IReadOnlyList<EventEnvelope> Envelopes => _envelopes ??= decode(stored, content, offset);
 
-    public string OffsetText => new SliceOffset(Places, Scan).ToString();
+    public override SliceOffset Offset => new(offset is Sequence one ? [one.Value] : [.. ((GroupOffsets)offset).Positions], Scan);
+
+    public string OffsetText => Offset.ToString();
 
     /// <summary>The scan that is under way when it is committed.</summary>
     public ScanPosition? Scan { get; init; }
 
-    /// <summary>True for what stands in the feed only to commit the end of a scan. No event has its number.</summary>
-    public bool EndsScan => stored.Number == 0;
-
-    public long[] Places => offset is Sequence one ? [one.Value] : [.. ((GroupOffsets)offset).Positions];
-
     public EventId Id => new(stored.Id, stored.Number);
 
-    public long Place => stored.Place;
-
-    /// <summary>The index of its group in the journal.</summary>
-    public int Group { get; init; }
+    public override long Place => stored.Place;
 
     /// <inheritdoc cref="SlicePlan.Replays"/>
     public bool IsReplay { get; init; }

@@ -18,8 +18,6 @@ internal sealed record SliceOffset(long[] Places, ScanPosition? Scan = null)
     /// <summary>With the places of 64 restored groups, the text still fits into the 1,400 characters of a database's column.</summary>
     private const int MaxIdCharacters = 200;
 
-    private const int IdsPerPage = 1_000;
-
     /// <exception cref="FormatException">The text has another form.</exception>
     public static SliceOffset Parse(string text)
     {
@@ -43,12 +41,10 @@ internal sealed record SliceOffset(long[] Places, ScanPosition? Scan = null)
         if (Scan is not { IdHash: { } hash })
             return this;
         var client = await journal.ReaderAsync(Scan.Group).ConfigureAwait(false);
-        for (var after = ""; after is not null;)
+        await foreach (var page in client.ListIdPagesAsync(prefix: Scan.Id).ConfigureAwait(false))
         {
-            var page = await client.ListIdsAsync(prefix: Scan.Id, after, IdsPerPage, onlyWithSkipped: false).ConfigureAwait(false);
-            if (page.Ids.Select(each => each.Id).FirstOrDefault(id => HashOf(id) == hash) is { } whole)
-                return this with { Scan = Scan with { Id = whole, IdHash = null } };
-            after = page.HasMore ? page.Ids[^1].Id : null;
+            if (page.FirstOrDefault(each => HashOf(each.Id) == hash) is { } whole)
+                return this with { Scan = Scan with { Id = whole.Id, IdHash = null } };
         }
 
         return null;

@@ -21,8 +21,6 @@ internal sealed class SlicePlan(ProjectionParts parts, ProjectionRecord? record,
         return new SlicePlan(parts, reply.Record, reply.History!);
     }
 
-    public static long[] PlacesOf(string offset) => SliceOffset.Parse(offset).Places;
-
     /// <summary>Where a slice with this stored offset continues.</summary>
     public SliceOffset StartAfter(string offset, JournalGroups journal)
     {
@@ -39,7 +37,8 @@ internal sealed class SlicePlan(ProjectionParts parts, ProjectionRecord? record,
     public bool HasRead(int slice) => record?.Slices.ElementAtOrDefault(slice)?.Report is { Lag.Ticks: >= 0 };
 
     /// <summary>The place up to which an operator has accepted gaps in a group; null if none was accepted.</summary>
-    public long? AcceptedIn(int group) => GapStop.AcceptedIn(history).Max(offset => (long?)PlacesOf(offset).ElementAtOrDefault(group));
+    public long? AcceptedIn(int group) =>
+        GapStop.AcceptedIn(history).Max(offset => (long?)SliceOffset.Parse(offset).Places.ElementAtOrDefault(group));
 
     public bool Skips(PendingEvent pending) => _skips.Count > 0 && _skips.Contains(pending.Id);
 

@@ -25,7 +25,7 @@ internal sealed partial class SliceRun
         {
             var offset = slice == turn.Slice ? ownOffset : await OpenOtherAsync(slice).ConfigureAwait(false);
             if (offset.Length > 0)
-                reached.Add(new ProjectedRange(shape, slice, SlicePlan.PlacesOf(offset)));
+                reached.Add(new ProjectedRange(shape, slice, SliceOffset.Parse(offset).Places));
         }
 
         // The offsets of another journal say nothing about the events of this one.

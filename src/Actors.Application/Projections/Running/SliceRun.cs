@@ -122,7 +122,7 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
                 _catchUp.Watch(reading, reopen: feed.Fail);
 
             // A slice that must wait reads only its next event, to know its lag.
-            await (turn.Task is ProjectionState.Running ? ProjectAsync(feed, plan) : feed.PeekAsync(1, Stopping)).ConfigureAwait(false);
+            await (turn.Task is ProjectionState.Running ? ProjectAsync(feed, plan) : feed.PeekAsync(Stopping)).ConfigureAwait(false);
         }
         catch (GapException gap)
         {
@@ -158,16 +158,20 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
         {
             if (_catchUp.IsUnderWay && await feed.HasCaughtUpAsync(Stopping).ConfigureAwait(false))
                 await EndCatchUpAsync().ConfigureAwait(false);
+            if (await feed.PeekAsync(Stopping).ConfigureAwait(false) is ScanEnd end)
+            {
+                await parts.Target.CommitOffsetAsync(_fence, end.Offset.ToString(), Stopping).ConfigureAwait(false);
+                await OnCommittedAsync(feed, count: 1, end.Offset).ConfigureAwait(false);
+                continue;
+            }
+
             var events = await NextBatchAsync(feed, plan, limit).ConfigureAwait(false);
             try
             {
                 var count = await ProjectionSpans.CommitAsync(parts, _fence, events, Stopping).ConfigureAwait(false);
-                (_fence, _offset, _error) = (_fence.Next, events[count - 1].OffsetText, "");
                 (limit, failures) = (Math.Min(2 * limit, parts.Settings.BatchSize), 0);
-                ProjectionMeter.Count(ProjectionMeter.Events, parts, events.Take(count).Count(each => !each.EndsScan));
-                feed.Remove(count);
-                _subscription.Report(events[count - 1].Places);
-                await OnProgressAsync().ConfigureAwait(false);
+                ProjectionMeter.Count(ProjectionMeter.Events, parts, count);
+                await OnCommittedAsync(feed, count, events[count - 1].Offset).ConfigureAwait(false);
             }
             catch (BlamedException e)
             {
@@ -198,10 +202,20 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
     /// <summary>An event that an operator has skipped begins its batch, so that it is counted once.</summary>
     private async Task<PendingEvent[]> NextBatchAsync(EventFeed feed, SlicePlan plan, int limit)
     {
-        var events = await feed.PeekAsync(limit, Stopping).ConfigureAwait(false);
+        var events = feed.FirstEvents(limit);
         if (!events[0].IsSkipped && plan.Skips(events[0]))
             await SkipAsync(events[0], Line($"{events[0]} was skipped by an operator")).ConfigureAwait(false);
         return Array.FindIndex(events, 1, plan.Skips) is > 0 and var next ? events[..next] : events;
+    }
+
+    private Task OnCommittedAsync(EventFeed feed, int count, SliceOffset offset)
+    {
+        _fence = _fence.Next;
+        _offset = offset.ToString();
+        _error = "";
+        feed.Remove(count);
+        _subscription.Report(offset.Places);
+        return OnProgressAsync();
     }
 
     private async Task OnProgressAsync()

@@ -104,6 +104,9 @@ internal sealed class DatabaseTarget(
         }
     }
 
+    public Task CommitOffsetAsync(SliceFence fence, string offset, CancellationToken stop) =>
+        TransactAsync(transaction => AdvanceAsync(transaction, fence, offset, stop), stop);
+
     public Task ClearAsync(SliceFence fence, CancellationToken stop) => TransactAsync(async transaction =>
     {
         await ExecuteAsync(transaction, DeleteOthers, fence, "", stop).ConfigureAwait(false);

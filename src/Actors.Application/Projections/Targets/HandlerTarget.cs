@@ -41,6 +41,8 @@ internal sealed class HandlerTarget(
         return count;
     }
 
+    public Task CommitOffsetAsync(SliceFence fence, string offset, CancellationToken stop) => offsets.CommitAsync(fence, offset, []);
+
     public async Task ClearAsync(SliceFence fence, CancellationToken stop)
     {
         await offsets.RewindAsync(fence).ConfigureAwait(false);

@@ -15,6 +15,9 @@ internal interface IProjectionTarget
     /// <exception cref="EventFailedException">One of the events is to blame. After any other exception, the target is.</exception>
     Task<int> CommitAsync(SliceFence fence, IReadOnlyList<PendingEvent> events, CancellationToken stop);
 
+    /// <summary>Commits an offset and the next fence, without any event.</summary>
+    Task CommitOffsetAsync(SliceFence fence, string offset, CancellationToken stop);
+
     /// <summary>Ends the fences of all other slices, forgets all offsets, and empties the read model.</summary>
     Task ClearAsync(SliceFence fence, CancellationToken stop);
 }

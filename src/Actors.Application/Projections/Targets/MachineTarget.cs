@@ -52,6 +52,8 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
         }
     }
 
+    public Task CommitOffsetAsync(SliceFence fence, string offset, CancellationToken stop) => offsets.CommitAsync(fence, offset, []);
+
     public async Task ClearAsync(SliceFence fence, CancellationToken stop)
     {
         await offsets.RewindAsync(fence).ConfigureAwait(false);

@@ -235,6 +235,7 @@ internal sealed class JournalMachine
             case JournalRequest.ReadLastErasures: StreamQueries.AnswerLastErasures(ref reader, state, answer); break;
             case JournalRequest.ReadDeletions: StreamQueries.AnswerDeletions(ref reader, state, answer); break;
             case JournalRequest.CountEvents: ScanQueries.AnswerCount(ref reader, state, answer); break;
+            case JournalRequest.SplitScan: ScanQueries.AnswerSplit(ref reader, state, answer); break;
             case JournalRequest.ScanEvents: ScanQueries.AnswerPage(ref reader, state, answer); break;
             case JournalRequest.ListIds: Listings.Ids(ref reader, state, answer); break;
             case JournalRequest.ListSnapshots: Listings.Snapshots(ref reader, state, answer); break;
@@ -253,7 +254,8 @@ internal sealed class JournalMachine
         JournalRequest.ReadIndex => IndexQueries.ReadsOf(query[1..]),
         JournalRequest.ReadAll or JournalRequest.ReadSlice or JournalRequest.ReadIds => QueryReads.Scan,
         JournalRequest.ListIds or JournalRequest.ListSnapshots or JournalRequest.ReadDeletions => QueryReads.Scan,
-        JournalRequest.ReadLastErasures or JournalRequest.CountEvents or JournalRequest.ScanEvents => QueryReads.Scan,
+        JournalRequest.ReadLastErasures => QueryReads.Scan,
+        JournalRequest.CountEvents or JournalRequest.SplitScan or JournalRequest.ScanEvents => QueryReads.Scan,
         JournalRequest.ReadSummaries or JournalRequest.ReadSummariesWithSums or JournalRequest.ReadErasures => QueryReads.Scan,
         _ => QueryReads.InPlace,        // a few rows that all the others use too
     };

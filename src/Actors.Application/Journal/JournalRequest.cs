@@ -90,6 +90,7 @@ internal enum JournalRequest : byte
     ReadLastErasures = 85,
     CountEvents = 86,
     ScanEvents = 87,
+    SplitScan = 88,
     ReadIndex = 90,
     ReadTransactions = 91,
 }

@@ -15,7 +15,7 @@ internal sealed class ProjectionForm
 
     private ProjectionForm(Type form) => _form = form;
 
-    /// <summary>The class whose events it reads; null for a projection of all events or of a tag.</summary>
+    /// <summary>The class of entities that it reads; null for a projection of all events or of a tag.</summary>
     public Type? Entity => OfEntities.Contains(DefinitionOf(_form)) ? _form.GenericTypeArguments[0] : null;
 
     /// <exception cref="ConfigurationException">The class has no form, or several.</exception>

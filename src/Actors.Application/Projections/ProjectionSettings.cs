@@ -48,7 +48,8 @@ public sealed record ProjectionSettings
     /// <summary>The number of parts into which the persistence ids are divided, from 1 (default) to 16. A change needs a rebuild.</summary>
     public int Slices { get; init; } = 1;
 
-    /// <summary>The most events in one commit, from 1 to 100,000. Default 1,000. No event waits for a batch to fill.</summary>
+    /// <summary>The most events in one commit, from 1 to 100,000. Default 1,000.</summary>
+    /// <remarks>Only the scan of <see cref="EventOrder.PerId"/> waits for a batch to fill, for 50 ms at most.</remarks>
     public int BatchSize { get; init; } = 1_000;
 
     /// <summary>How often a failing event is tried again; 0 or more. Default 5.</summary>

@@ -38,22 +38,47 @@ public sealed class ScanTests
 
         var cut = (await _journal.ReadAllAsync("", 0, 0)).Last;
         List<StoredEvent> scanned = [];
-        for (ScanCursor? next = ScanCursor.Start; next is { } from;)
-        {
-            var page = await ScanQueries.ReadPageAsync(_journal, reader, tag, cut, from);
-            Assert.Empty(page.Gaps);
-            var committed = page.Events.Take(1 + random.Next(2 * page.Events.Count)).ToList();
-            scanned.AddRange(committed);
-            next = committed.Count < page.Events.Count ? new ScanCursor(committed[^1].Id, committed[^1].Number + 1) : page.Next;
+        while (!await ScanUntilCrashAsync())
             await ChangeAsync(random, ids, times: 5, marks: false);
-        }
 
         var listed = await ListAsync(reader, tag, cut);
         var byId = listed.OrderBy(each => Encoding.UTF8.GetBytes(each.Id), BytesComparer.Instance);
         Assert.Equal(byId.Select(LineOf), scanned.Select(LineOf));
         Assert.Equal(0, _group.MissedRows);
 
+        async Task<bool> ScanUntilCrashAsync()
+        {
+            var from = scanned is [.., var last] ? new ScanCursor(last.Id, last.Number + 1) : ScanCursor.Start;
+            await foreach (var page in new ScanReader(_journal, reader, tag, cut).ReadAsync(from))
+            {
+                Assert.Empty(page.Gaps);
+                var committed = page.Events.Take(1 + random.Next(8 * page.Events.Count)).ToList();
+                scanned.AddRange(committed);
+                if (committed.Count < page.Events.Count)
+                    return false;
+                await ChangeAsync(random, ids, times: 5, marks: false);
+            }
+
+            return true;
+        }
+
         static string LineOf(StoredEvent each) => $"{each.Id} {each.Number} {each.Place} {each.Event.Content.Bytes.Length}";
+    }
+
+    [Theory, Gate]
+    [InlineData(3_000, 3, 300)]
+    [InlineData(2, 3_000, 300)]
+    [InlineData(1_000, 3, 3_000)]
+    public async Task The_segments_of_a_scan_soon_fill_most_of_a_page(int ids, int eventsOfId, int bytes)
+    {
+        _group.RaiseLevel(JournalMachine.TenthLevel);
+        for (var id = 0; id < ids; id++)
+            await WriteAsync($"{id}", eventsOfId, bytes, "red");
+
+        var pages = await new ScanReader(_journal, Reader, "", cut: long.MaxValue).ReadAsync(ScanCursor.Start).ToListAsync();
+
+        Assert.Equal(ids * eventsOfId, pages.Sum(page => page.Events.Count));
+        Assert.All(pages[^10..^1], page => Assert.True(page is { Next: null, Bytes: > JournalMachine.PageBytes / 2 }, $"{page}"));
     }
 
     [Fact]

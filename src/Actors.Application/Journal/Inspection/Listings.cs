@@ -17,7 +17,7 @@ internal static class Listings
         Page(rows, limit, answer, (row, item) =>
         {
             var id = row.Key.AsSpan(1);
-            var record = IdRecord.Of(state, id) ?? IdRecord.New;
+            var record = onlyWithSkipped ? IdRecord.Of(state, id) ?? IdRecord.New : IdRecord.Decode(row.Value);
             var automatic = withAutomatic ? EntitySnapshot.In(EntitySpace.Of(state, id)) : null;
             item.Block(id);
             item.Int64(record.Highest);

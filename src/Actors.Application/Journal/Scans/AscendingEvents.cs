@@ -8,13 +8,13 @@ internal sealed class AscendingEvents : IDisposable
 {
     private readonly Dictionary<int, (RowScan Alone, RowScan Runs)> _byLength = [];
 
-    /// <param name="ranges">All that may be read, in ascending order.</param>
+    /// <param name="ranges">The events that <see cref="Get"/> may be asked for, in ascending order.</param>
     public AscendingEvents(IStateReader state, IEnumerable<NumberRange> ranges)
     {
         foreach (var ofLength in ranges.Where(range => range.First <= range.Last).GroupBy(range => range.Id.Length))
         {
-            var (firstId, first, _) = ofLength.First();
-            var (lastId, _, last) = ofLength.Last();
+            var (firstId, first, _, _) = ofLength.First();
+            var (lastId, _, last, _) = ofLength.Last();
             var alone = new RowScan(state, JournalKeys.Event(firstId.Span, first), JournalKeys.Event(lastId.Span, last));
             var runs = new RowScan(
                 state, JournalKeys.Run(firstId.Span, EventRows.RunOf(first)), JournalKeys.Run(lastId.Span, EventRows.RunOf(last)));

@@ -1,3 +1,4 @@
+using System.Text;
 using Actors.Persistence.Import;
 using Actors.Replication;
 using Actors.Wire;
@@ -8,20 +9,37 @@ namespace Actors.Persistence;
 internal readonly record struct ScanCursor(string Id, long Number)
 {
     public static readonly ScanCursor Start = new("", 1);
+
+    public static ScanCursor At(ReadOnlySpan<byte> id, long number) => new(Encoding.UTF8.GetString(id), number);
+
+    public static ScanCursor? Read(ref ByteReader reader) => reader.Bool() ? new ScanCursor(reader.Text(), reader.Int64()) : null;
+
+    public static void Write(ByteWriter writer, ScanCursor? cursor)
+    {
+        writer.Bool(cursor is not null);
+        if (cursor is not var (id, number))
+            return;
+        writer.Text(id);
+        writer.Int64(number);
+    }
 }
 
-/// <param name="Gaps">The ids of this page whose deleted events are no longer kept for the subscriber, and may have been its own.</param>
-/// <param name="Next">Null after the last page.</param>
+/// <param name="Gaps">The ids of this page with events that were removed before the subscriber could read them.</param>
+/// <param name="Next">Null after the last page of the segment.</param>
 /// <param name="Last">The last place of all events.</param>
-internal sealed record ScanPage(IReadOnlyList<StoredEvent> Events, IReadOnlyList<string> Gaps, ScanCursor? Next, long Last);
+internal sealed record ScanPage(IReadOnlyList<StoredEvent> Events, IReadOnlyList<string> Gaps, ScanCursor? Next, long Last)
+{
+    /// <summary>The size of the answer.</summary>
+    public int Bytes { get; init; }
+}
 
 /// <summary>The queries with which a subscriber reads all events of a group in the store's order.</summary>
 internal static class ScanQueries
 {
-    /// <summary>A scan reads about so many events in the time of one random read from a cloud's disk.</summary>
+    /// <summary>One random read from a cloud's disk takes about as long as a scan of so many events.</summary>
     private const int EventsPerLookup = 16;
 
-    /// <summary>The place up to which a new scan reads. Null when the subscriber must read the list, or is quicker with it.</summary>
+    /// <summary>The place up to which a new scan reads. Null when a scan is impossible, or slower than the list.</summary>
     public static async Task<long?> FindCutAsync(JournalClient client, Subscriber subscriber, string tag, CancellationToken stop)
     {
         var first = await CountAsync(client, subscriber, tag, block: 0).ConfigureAwait(false);
@@ -50,23 +68,50 @@ internal static class ScanQueries
         }
     }
 
-    /// <summary>Reads what <see cref="JournalClient.ReadSliceAsync"/> would give up to the place <paramref name="cut"/>.</summary>
-    public static async Task<ScanPage> ReadPageAsync(JournalClient client, Subscriber subscriber, string tag, long cut, ScanCursor from)
+    /// <inheritdoc cref="ScanPlanner.Split"/>
+    public static async Task<List<ScanCursor?>> SplitAsync(JournalClient client, Subscriber subscriber, ScanCursor from, int rows)
+    {
+        var query = JournalClient.Begin(JournalRequest.SplitScan);
+        subscriber.Write(query);
+        ScanCursor.Write(query, from);
+        query.Int32(rows);
+        List<ScanCursor?> ends = [];
+        for (var answer = new ByteReader(await client.QueryAsync(query).ConfigureAwait(false)); answer.Remaining > 0;)
+            ends.Add(ScanCursor.Read(ref answer));
+        return ends;
+    }
+
+    /// <summary>Reads a page of the events that the subscriber's list has up to the place <paramref name="cut"/>.</summary>
+    /// <param name="until">The first event after the segment; null for the last segment.</param>
+    public static async Task<ScanPage> ReadPageAsync(
+        JournalClient client, Subscriber subscriber, string tag, long cut, ScanCursor from, ScanCursor? until = null)
     {
         var query = Begin(JournalRequest.ScanEvents, subscriber, tag);
         query.Int64(cut);
-        query.Text(from.Id);
-        query.Int64(from.Number);
-        var answer = new ByteReader(await client.QueryAsync(query).ConfigureAwait(false));
+        ScanCursor.Write(query, from);
+        ScanCursor.Write(query, until);
+        var bytes = await client.QueryAsync(query).ConfigureAwait(false);
+        var answer = new ByteReader(bytes);
         var last = answer.Int64();
-        ScanCursor? next = answer.Bool() ? new ScanCursor(answer.Text(), answer.Int64()) : null;
+        var next = ScanCursor.Read(ref answer);
         List<string> gaps = [];
         for (var ids = new ByteReader(answer.Block()); ids.Remaining > 0;)
             gaps.Add(ids.Text());
         List<StoredEvent> events = [];
         while (answer.Remaining > 0)
             events.Add(JournalClient.ReadEvent(answer.Text(), ref answer));
-        return new ScanPage(events, gaps, next, last);
+        return new ScanPage(events, gaps, next, last) { Bytes = bytes.Length };
+    }
+
+    /// <summary>Answers <see cref="JournalRequest.SplitScan"/>.</summary>
+    public static void AnswerSplit(ref ByteReader reader, IStateReader state, ByteWriter answer)
+    {
+        var subscriber = Subscriber.Read(ref reader);
+        var from = ScanCursor.Read(ref reader) ?? ScanCursor.Start;
+        var rows = Math.Clamp(reader.Int32(), 1, JournalMachine.MaxSteps);
+        var own = Subscriptions.In(state).Find(each => each.Subscriber == subscriber);
+        foreach (var end in new ScanPlanner(state, subscriber.Slice, own).Split(from, rows))
+            ScanCursor.Write(answer, end);
     }
 
     /// <summary>Answers <see cref="JournalRequest.ScanEvents"/>.</summary>
@@ -74,7 +119,9 @@ internal static class ScanQueries
     {
         var (subscriber, tag, cut) = (Subscriber.Read(ref reader), reader.Block(), reader.Int64());
         answer.Int64(ImportCommand.CountersUnlessImporting(state).Events);
-        new ScanPageWriter(state, subscriber, tag, cut).Write(fromId: reader.Block(), fromNumber: reader.Int64(), answer);
+        var from = ScanCursor.Read(ref reader) ?? ScanCursor.Start;
+        var until = ScanCursor.Read(ref reader);
+        new ScanPageWriter(state, subscriber, tag, cut).Write(from, until, answer);
     }
 
     /// <summary>Answers <see cref="JournalRequest.CountEvents"/>.</summary>
@@ -89,7 +136,8 @@ internal static class ScanQueries
             answer.Int64(next);
     }
 
-    // Below the level, a node may return to a release that cannot read the offset of a scan. And only the list has copies.
+    // Below the level, a node may return to a release that cannot read the offset of a scan.
+    // The copies of deleted events that old levels have made are only in the list.
     private static bool MayScan(IStateReader state, Subscriber subscriber)
     {
         var own = Subscriptions.In(state).Find(each => each.Subscriber == subscriber);

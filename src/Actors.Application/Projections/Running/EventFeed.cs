@@ -16,6 +16,9 @@ internal sealed class EventFeed(
     /// <summary>A read that has found the end of a group proves a lag of zero for this long.</summary>
     private static readonly TimeSpan EndLasts = TimeSpan.FromSeconds(5);
 
+    /// <summary>The events of a scan wait so long for a full batch. A commit for each page would slow the scan.</summary>
+    private static readonly TimeSpan ScanLinger = TimeSpan.FromMilliseconds(50);
+
     private static readonly DecodeEvent PassOver = (_, _, _) => [];
 
     private readonly Lock _lock = new();
@@ -25,7 +28,7 @@ internal sealed class EventFeed(
     private readonly long?[] _endSeenAt = new long?[journal.Count];     // for each group, when the last read began that has found its end
     private readonly long?[] _firstEnd = new long?[journal.Count];      // the end that its first read has found, once the feed is there
     private readonly long[] _reached = [.. start.Places];       // the places of the last entry's offset
-    private ScanPosition? _scan = start.Scan;
+    private volatile ScanPosition? _scan = start.Scan;
     private TaskCompletionSource? _changed;
     private Exception? _failure;
     private long _bytes;
@@ -88,6 +91,16 @@ internal sealed class EventFeed(
         await UntilAsync(() => _entries.Count > 0 || _failure is not null, stop).ConfigureAwait(false);
         lock (_lock)
             return _failure is null ? _entries.Peek() : throw _failure;
+    }
+
+    /// <summary>Waits briefly for more events if a scan is bringing them.</summary>
+    public async Task LingerAsync()
+    {
+        if (_scan is null)
+            return;
+        using var timeout = new CancellationTokenSource(ScanLinger, parts.Time);
+        await UntilAsync(() => _scan is null || _entries.Count >= parts.Settings.BatchSize || _bytes >= MaxBytes, timeout.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>The first events, up to the next end of a scan. They stay in the feed.</summary>

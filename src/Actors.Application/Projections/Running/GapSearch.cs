@@ -39,7 +39,7 @@ internal sealed class GapSearch(ProjectionParts parts, JournalGroups journal, in
     public async Task<string?> FindAmongAsync(List<string> ids, long after) =>
         await FindAmongAsync(await journal.ReaderAsync(group).ConfigureAwait(false), ids, after, kept: []).ConfigureAwait(false);
 
-    /// <summary>The ids whose events the slice needs.</summary>
+    /// <summary>Leaves out the ids that the slice does not read.</summary>
     public async Task<List<string>> OwnAmongAsync(IEnumerable<string> ids)
     {
         var own = ids.Where(MayBeOwn).ToList();

@@ -158,6 +158,7 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
         {
             if (_catchUp.IsUnderWay && await feed.HasCaughtUpAsync(Stopping).ConfigureAwait(false))
                 await EndCatchUpAsync().ConfigureAwait(false);
+            await feed.LingerAsync().ConfigureAwait(false);
             if (await feed.PeekAsync(Stopping).ConfigureAwait(false) is ScanEnd end)
             {
                 await parts.Target.CommitOffsetAsync(_fence, end.Offset.ToString(), Stopping).ConfigureAwait(false);

@@ -27,18 +27,18 @@ internal sealed class SliceScans(ProjectionParts parts, JournalGroups journal, S
         return await ScanQueries.FindCutAsync(client, subscriber, parts.Source.TagName, stop).ConfigureAwait(false);
     }
 
-    /// <summary>Gives the events page by page. The next page is on its way while the caller handles one.</summary>
+    /// <summary>Gives the events page by page.</summary>
     /// <exception cref="GapException">Events of the next page's ids are gone.</exception>
     public async IAsyncEnumerable<IReadOnlyList<StoredEvent>> ReadAsync(
         int group, long cut, [EnumeratorCancellation] CancellationToken stop)
     {
         var client = await journal.ReaderAsync(group).ConfigureAwait(false);
         var from = UnfinishedIn(group) is { } unfinished ? new ScanCursor(unfinished.Id, unfinished.Number + 1) : ScanCursor.Start;
-        for (var reading = ReadPageAsync(client, cut, from); reading is not null;)
+        await foreach (var page in new ScanReader(client, subscriber, parts.Source.TagName, cut).ReadAsync(from).ConfigureAwait(false))
         {
-            var page = await reading.ConfigureAwait(false);
             stop.ThrowIfCancellationRequested();
-            reading = page.Next is { } next ? ReadPageAsync(client, cut, next) : null;
+            if (page.Last < cut && !await client.GivesPlacesAboveAsync(cut).ConfigureAwait(false))
+                throw new OperationFailedException(Outcome.Unavailable, $"group '{client.Group.Id}' has answered from a replica that lags");
             if (page.Gaps.Count > 0)
                 await gaps.OnIdsIncompleteAsync(group, page.Gaps, stop).ConfigureAwait(false);
             yield return page.Events;
@@ -46,12 +46,4 @@ internal sealed class SliceScans(ProjectionParts parts, JournalGroups journal, S
     }
 
     private ScanPosition? UnfinishedIn(int group) => start.Scan?.Group == group ? start.Scan : null;
-
-    private async Task<ScanPage> ReadPageAsync(JournalClient client, long cut, ScanCursor from)
-    {
-        var page = await ScanQueries.ReadPageAsync(client, subscriber, parts.Source.TagName, cut, from).ConfigureAwait(false);
-        if (page.Last < cut && !await client.GivesPlacesAboveAsync(cut).ConfigureAwait(false))
-            throw new OperationFailedException(Outcome.Unavailable, $"group '{client.Group.Id}' has answered from a replica that lags");
-        return page;
-    }
 }

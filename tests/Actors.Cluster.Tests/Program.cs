@@ -45,6 +45,9 @@ internal static class Program
             case ["registry", .. var arguments]:
                 await RegistryProgram.RunAsync(arguments);
                 return 0;
+            case ["odometers", .. var arguments]:
+                await OdometerProgram.RunAsync(arguments);
+                return 0;
             case ["lists", .. var arguments]:
                 await ListsProgram.RunAsync(arguments);
                 return 0;

@@ -82,7 +82,7 @@ internal sealed class Rebuilds(SimulatedCluster cluster)
         }
     });
 
-    private async Task TryRebuildAsync(SimulatedNode node)
+    public async Task TryRebuildAsync(SimulatedNode node)
     {
         try
         {

@@ -10,6 +10,7 @@ using Akka.Hosting;
 namespace Actors.SimulatedBank;
 
 /// <summary>Transactions on a few lists, with one to four groups. One seed in five has no faults, and no request may fail then.</summary>
+/// <remarks>In one seed of three, a projection is rebuilt by scans, also while a struck commit is undecided.</remarks>
 public sealed class ListSwarm
 {
     public const string Shape = "--Shape=lists";
@@ -19,6 +20,7 @@ public sealed class ListSwarm
     private readonly Random _random;
     private readonly VisitDraws _draws;
     private readonly ListHistory _history = new();
+    private readonly Rebuilds? _rebuilds;
     private readonly bool _isCalm;
     private TaskCompletionSource<SimulatedNode>? _committing;
 
@@ -29,6 +31,7 @@ public sealed class ListSwarm
         _random = cluster.Random;
         _draws = new VisitDraws(_random);
         _isCalm = _random.Next(5) == 0;
+        _rebuilds = cluster.Seed % 3 == 2 ? new Rebuilds(cluster) : null;
         var groups = $"akka.persistence.journal.replicated.groups = {_random.GetItems([1, 1, 2, 4], 1)[0]}";
         cluster.Log(groups);
         cluster.FaultKinds = [.. cluster.FaultKinds, FaultKind.Partition, FaultKind.DiskStall, FaultKind.BlockedPool];
@@ -36,7 +39,9 @@ public sealed class ListSwarm
         {
             var instances = services.Select(service => service.ImplementationInstance).ToList();
             var node = instances.OfType<SimulatedNode>().Single();
-            instances.OfType<ActorsBuilder>().Single().ConfigureAkka(akka => akka.AddHocon(groups, HoconAddMode.Prepend));
+            var declared = instances.OfType<ActorsBuilder>().Single();
+            declared.ConfigureAkka(akka => akka.AddHocon(groups, HoconAddMode.Prepend));
+            _rebuilds?.Declare(declared);
             services.AddSingleton<Action>(() => _committing?.TrySetResult(node));
             services.AddSingleton(_witness).AddSingleton<ILoggerProvider, InvariantWatch>();
         };
@@ -49,6 +54,8 @@ public sealed class ListSwarm
         await cluster.HealAsync();
         if (swarm._witness.Violation is null)
             await cluster.EventuallyAsync(swarm.CheckAsync);
+        if (swarm._witness.Violation is null && swarm._rebuilds is not null)
+            await cluster.EventuallyAsync(() => Rebuilds.AuditAsync(cluster.Nodes[0]));
         if (swarm._witness.Violation is { } violation)
             throw violation;
     }
@@ -87,7 +94,10 @@ public sealed class ListSwarm
             var root = await _committing.Task.WaitAsync(TimeSpan.FromMinutes(2));
             await Task.Delay(_random.Next(25));
             var kind = _random.GetItems([FaultKind.Crash, FaultKind.Pause, FaultKind.Isolate], 1)[0];
-            await _cluster.InjectAsync(kind, TimeSpan.FromMilliseconds(_random.Next(2_000, 6_000)), root);
+            var fault = _cluster.InjectAsync(kind, TimeSpan.FromMilliseconds(_random.Next(2_000, 6_000)), root);
+            if (_rebuilds is not null)
+                await _rebuilds.TryRebuildAsync(_cluster.Nodes.First(node => node != root));
+            await fault;
         }
     }
 

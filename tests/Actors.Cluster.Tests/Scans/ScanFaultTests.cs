@@ -47,15 +47,15 @@ public sealed class ScanFaultTests(ITestOutputHelper output) : IDisposable
             Choose(released, slices: 3);
             await FillAsync(released);
 
-            // The last release must continue what the new one has begun.
+            // The last release must continue what the new one has begun. On two nodes, the added group would forbid their stops.
             await WhileWritingAsync(async () =>
             {
                 await File.WriteAllTextAsync(BrakeFile, "");
-                await RollAsync(Current, 1, 2);
+                await RollAsync(Current, 1);
                 await RebuildAsync(First);
-                await ProgressAsync(First, slice => slice.Node is "n1" or "n2");
+                await ProgressAsync(First, slice => slice.Node is "n1");
                 Assert.DoesNotContain(await SlicesAsync(First), IsScanning);
-                await RollAsync(released, 2, 1);
+                await RollAsync(released, 1);
                 File.Delete(BrakeFile);
             });
             await CheckAsync(First);

@@ -96,6 +96,7 @@ internal enum JournalRequest : byte
     ReadLastErasures = 85,
     CountEvents = 86,
     ScanEvents = 87,
+    SplitScan = 88,
     ReadIndex = 90,
     ReadTransactions = 91,
     ReadMove = 92,

@@ -5,7 +5,7 @@ using Actors.Typed;
 
 namespace Actors.Application.Tests.Moves;
 
-/// <summary>Random work goes on before, during and after a move, and a model says what must come of it.</summary>
+/// <summary>Random work continues before, during and after a move, and a model says what must come of it.</summary>
 [Gate]
 public sealed class MoveOracleTests : MoveTest
 {
@@ -122,7 +122,7 @@ public sealed class MoveOracleTests : MoveTest
     private Task MoreAnswersAsync()
     {
         var goal = _answered + 150;
-        return Eventually.TrueAsync("the callers go on", () => Volatile.Read(ref _answered) >= goal);
+        return Eventually.TrueAsync("the callers continue", () => Volatile.Read(ref _answered) >= goal);
     }
 
     private async Task WhileBusyAsync(List<Caller> callers, Func<Task> work)

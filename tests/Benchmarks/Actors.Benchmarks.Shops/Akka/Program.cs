@@ -92,7 +92,7 @@ void AddActors<TCart>() where TCart : class
         if (hasUsers)
         {
             shop.AddEntity<User>("users").AddEntity<PlainUser>("plain-users");
-            shop.ConfigureAkka(akka => akka.AddHocon($"actors.http {{ host = 0.0.0.0, port = {ShopStatus.ApiPort} }}", HoconAddMode.Prepend));
+            config += $"\nactors.http {{ host = 0.0.0.0, port = {ShopStatus.ApiPort} }}";
         }
 
         shop.ConfigureAkka(akka => akka.AddHocon($"{Common}\n{config}", HoconAddMode.Prepend));

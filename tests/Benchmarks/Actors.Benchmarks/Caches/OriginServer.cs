@@ -9,7 +9,7 @@ internal sealed class OriginServer : IDisposable
 {
     public static readonly int[] Sizes = [100, 1000, 16_000, 100_000];
 
-    /// <summary><c>/stored-SIZE/anything</c> is JSON of so many bytes. <c>/passing-SIZE/anything</c> is the same, and may not be kept.</summary>
+    /// <summary><c>/stored-SIZE/anything</c> is JSON of so many bytes. <c>/passing-SIZE/anything</c> is too, but is not kept.</summary>
     public static readonly int[] TextSizes = [2_000, 100_000];
 
     private readonly ServerProcess _process;
@@ -77,7 +77,8 @@ internal sealed class OriginServer : IDisposable
             Id = random.GetHexString(12),
             Customer = $"customer-{random.Next(500)}",
             Placed = DateTime.UnixEpoch.AddSeconds(random.Next()),
-            Lines = Enumerable.Range(0, random.Next(1, 5)).Select(_ => new { Item = $"item-{random.Next(80)}", Cents = random.Next(9_999) }),
+            Lines = Enumerable.Range(0, random.Next(1, 5))
+                .Select(_ => new { Item = $"item-{random.Next(80)}", Cents = random.Next(9_999) }),
         }));
     }
 }

@@ -55,8 +55,13 @@ internal sealed class ChoreRound(ShopCluster cluster, ShopRun.Options options, C
 
     private static Task<double> MedianAsync(Func<Task> work) => MedianOfAsync(() => TimeAsync(work));
 
-    private static async Task<double> MedianOfAsync(Func<Task<double>> time) =>
-        Statistics.Median(await AsyncEnumerable.Range(0, Repetitions).Select(async (int _, CancellationToken _) => await time()).ToListAsync());
+    private static async Task<double> MedianOfAsync(Func<Task<double>> time)
+    {
+        List<double> times = [];
+        while (times.Count < Repetitions)
+            times.Add(await time());
+        return Statistics.Median(times);
+    }
 
     private static Task<string> RunTool(params string[] arguments) =>
         Task.FromResult(Tool.Dotnet.Run([NodeProgram.Built, .. arguments, "--at", Api]));

@@ -25,11 +25,11 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void A_full_journal_takes_only_deletions_its_layout_the_roster_subscriptions_and_the_steps_of_purges() => Assert.Equal(
+    public void A_full_journal_takes_only_deletions_its_layout_the_roster_subscriptions_and_steps_of_purges_and_moves() => Assert.Equal(
         [
             JournalRequest.DeleteEvents, JournalRequest.DeleteSnapshots, JournalRequest.Found, JournalRequest.ChangeRoster,
             JournalRequest.Subscribe, JournalRequest.ExpireKeptEvents, JournalRequest.DropKeptEvents, JournalRequest.DiscardImport,
-            JournalRequest.ChangeErasures, JournalRequest.ChangeClaims, JournalRequest.SettleTransactions,
+            JournalRequest.ChangeErasures, JournalRequest.Move, JournalRequest.ChangeClaims, JournalRequest.SettleTransactions,
         ],
         Enum.GetValues<JournalRequest>().Where(request => !new JournalMachine().AddsData([(byte)request])));
 

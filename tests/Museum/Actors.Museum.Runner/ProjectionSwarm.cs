@@ -91,10 +91,13 @@ internal sealed class ProjectionSwarm
         simulation.Always(StaysDeleted, () => !_hasLeaked);
         simulation.Always(NoFalseAlarm, () => !_hasFalseAlarm);
         simulation.Always(NoSilentGap, () => !_hasSilentGap);
-        Array.ForEach([Moved, Repeated, Rebuilt, Kept, Missed, Retried, Accepted, Scanning], simulation.Sometimes);
+        Array.ForEach([Moved, Repeated, Rebuilt, Kept, Missed, Retried, Accepted], simulation.Sometimes);
+        simulation.Sometimes(Scanning, () => _settings.Order is EventOrder.PerId && _workers.Values.SelectMany(each => each).Any(Scans));
     }
 
     public static Swarm Swarm { get; } = new("projections", Run) { HasMembers = false };
+
+    private static bool Scans(ProjectionWorker worker) => worker.Runs.Any(run => run.Report?.Offset.Contains('/') is true);
 
     private static bool HasTag(long number) => number % 5 != 0;
 
@@ -240,8 +243,6 @@ internal sealed class ProjectionSwarm
 
     private EventEnvelope[] Decode(NodeId node, StoredEvent stored, Offset offset)
     {
-        if (_workers[node].SelectMany(worker => worker.Runs).Any(run => run.Report?.Offset.Contains('/') is true))
-            _simulation.Reached(Scanning);
         if (_settings.OnFailure is OnFailure.Retry && IsOdd(stored.Number) && node == Nodes[0])
         {
             _simulation.Reached(Retried);

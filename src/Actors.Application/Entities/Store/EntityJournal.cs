@@ -74,13 +74,24 @@ internal sealed class EntityJournal(JournalClient journal)
     /// <exception cref="OperationFailedException">The group is below the level, or does not answer.</exception>
     public async ValueTask RequireLevelAsync()
     {
-        if (!_hasLevel && (await journal.LayoutAsync().ConfigureAwait(false)).Level < JournalMachine.NinthLevel)
+        if (await HasLevelAsync().ConfigureAwait(false))
+            return;
+
+        // A new group answers queries before it has its level, but gets that level before its first command.
+        await journal.ProbeAsync(journal.Patience).ConfigureAwait(false);
+        if (!await HasLevelAsync().ConfigureAwait(false))
         {
             throw new OperationFailedException(
                 Outcome.Unavailable, $"an Entity needs level 9 of group '{journal.Group.Id}': run {VersionNames.Own} on all its nodes");
         }
 
-        _hasLevel = true;       // a level never falls
+        async ValueTask<bool> HasLevelAsync()
+        {
+            // A level never falls.
+            if (!_hasLevel && (await journal.LayoutAsync().ConfigureAwait(false)).Level >= JournalMachine.NinthLevel)
+                _hasLevel = true;
+            return _hasLevel;
+        }
     }
 
     /// <exception cref="OperationFailedException">Nothing was stored, or with the outcome Unknown, perhaps all.</exception>

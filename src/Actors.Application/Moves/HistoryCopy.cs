@@ -26,12 +26,10 @@ internal sealed class HistoryCopy(JournalGroups source, JournalGroups target, lo
 
     private static async IAsyncEnumerable<JournalId> IdsAsync(JournalClient group)
     {
-        for (var after = ""; after is not null;)
+        await foreach (var page in group.ListIdPagesAsync(prefix: "").ConfigureAwait(false))
         {
-            var page = await group.ListIdsAsync(prefix: "", after, PageItems, onlyWithSkipped: false).ConfigureAwait(false);
-            foreach (var id in page.Ids)
+            foreach (var id in page)
                 yield return id;
-            after = page.HasMore ? page.Ids[^1].Id : null;
         }
     }
 

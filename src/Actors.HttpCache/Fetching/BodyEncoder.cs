@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using System.Numerics;
-using System.Runtime.CompilerServices;
 
 namespace Actors.HttpCache.Fetching;
 
@@ -22,7 +21,7 @@ internal sealed class BodyEncoder : IDisposable
     private readonly MemoryStream _output = new();
     private readonly Stream _encoder;
     private readonly Func<ReadOnlyMemory<byte>, CancellationToken, ValueTask> _write;
-    private readonly ConfigureAwaitOptions _stepStart;
+    private readonly bool _isSmall;
 
     /// <param name="coding"><c>br</c>, <c>zstd</c> or <c>gzip</c>.</param>
     /// <param name="isStored">Only a stored body is worth the megabytes that br and zstd need for a good ratio.</param>
@@ -31,7 +30,7 @@ internal sealed class BodyEncoder : IDisposable
     public BodyEncoder(string coding, bool isStored, long? length, Func<ReadOnlyMemory<byte>, CancellationToken, ValueTask> write)
     {
         _write = write;
-        _stepStart = length <= SmallBodyBytes ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding;
+        _isSmall = length <= SmallBodyBytes;
         _encoder = coding switch
         {
             "br" => new BrotliStream(_output, isStored ? CompressionLevel.Optimal : CompressionLevel.Fastest, leaveOpen: true),
@@ -42,7 +41,7 @@ internal sealed class BodyEncoder : IDisposable
 
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
-        await BeginStep();
+        await BeginStepAsync();
         await _encoder.WriteAsync(bytes, cancellation);
         await DrainAsync(cancellation);
     }
@@ -50,14 +49,14 @@ internal sealed class BodyEncoder : IDisposable
     /// <summary>A client can then decode all that was written.</summary>
     public async ValueTask FlushAsync(CancellationToken cancellation)
     {
-        await BeginStep();
+        await BeginStepAsync();
         await _encoder.FlushAsync(cancellation);
         await DrainAsync(cancellation);
     }
 
     public async ValueTask EndAsync(CancellationToken cancellation)
     {
-        await BeginStep();
+        await BeginStepAsync();
         await _encoder.DisposeAsync();
         if (_output.Length == 0 && _encoder is GZipStream)
             await _output.WriteAsync(EmptyGzip, cancellation);
@@ -77,7 +76,11 @@ internal sealed class BodyEncoder : IDisposable
         return new() { Quality = isStored ? 6 : 1, WindowLog2 = BitOperations.Log2(BitOperations.RoundUpToPowerOf2((uint)window)) };
     }
 
-    private ConfiguredTaskAwaitable BeginStep() => Task.CompletedTask.ConfigureAwait(_stepStart);
+    private async ValueTask BeginStepAsync()
+    {
+        if (!_isSmall)
+            await Task.Yield();
+    }
 
     private async ValueTask DrainAsync(CancellationToken cancellation)
     {

@@ -23,6 +23,18 @@ internal sealed class ErasureListing(ClusterNode node, ErasureSurvey survey)
             await node.Time.PauseAsync(Pause, stop).ConfigureAwait(false);
     }
 
+    // A backup from before a move has the entities in the groups of that time.
+    private static async Task AddAsync(ErasureList list, ErasureJournal group, ListedErasure[] erasures)
+    {
+        await list.AddAsync(group.Group, erasures).ConfigureAwait(false);
+        foreach (var former in await group.ReadFormerGroupsAsync().ConfigureAwait(false))
+        {
+            var own = erasures.Where(each => former.Had(each.Id)).Select(each => each with { Revision = former.Revision }).ToList();
+            if (own.Count > 0)
+                await list.AddAsync(former.Name, own).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>False when there was nothing to list.</summary>
     private async Task<bool> ListAsync(ErasureJournal group, CancellationToken stop)
     {
@@ -33,7 +45,7 @@ internal sealed class ErasureListing(ClusterNode node, ErasureSurvey survey)
             if (erasures.Length == 0)
                 break;
             if (Target?.WithPresentKeys() is { } target)
-                await new ErasureList(target, target.Owner!.ClusterId, stop).AddAsync(group.Group, erasures).ConfigureAwait(false);
+                await AddAsync(new ErasureList(target, target.Owner!.ClusterId, stop), group, erasures).ConfigureAwait(false);
             await group.NoteListedAsync(erasures).ConfigureAwait(false);
             hasListed = true;
             hasMore = erasures.Length == ListedErasure.PerCommand;

@@ -3,6 +3,7 @@ using Actors.EntityRuntime;
 using Actors.Indexes;
 using Actors.Persistence;
 using Actors.Persistence.EntityStore;
+using Actors.Persistence.Moves;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Transactions;
@@ -17,6 +18,7 @@ internal sealed record Erasure(OpenErasure Open, int Group);
 internal sealed class ErasureSurvey(ClusterNode node, PluginData journal, IReadOnlyCollection<HostedClass> entities, ReadModels readModels)
 {
     private const int QueriesAtOnce = 32;
+    private const string MoveCure = "call JournalMove.PrepareAsync again, or delete that journal";
 
     private static readonly TimeSpan CopyTimeout = TimeSpan.FromSeconds(10);
 
@@ -61,7 +63,10 @@ internal sealed class ErasureSurvey(ClusterNode node, PluginData journal, IReadO
         if (erasures.Count == 0)
             return found;
         var groups = await GroupsAsync().ConfigureAwait(false);
-        var copies = RestoredJournals();
+        // No erasure reaches a journal that was restored under another name, and only the next copy reaches the target of a move.
+        var others = OtherJournals();
+        var copies = others.FindAll(other => RestoredCopy.In(node.Root!.Local.Copy, other.Group.Id.Name.Value) is not null);
+        var targets = others.Count == 0 ? [] : await MoveTraces.FindTargetsAsync(journal.Known!, others).ConfigureAwait(false);
         var projectionsOf = await readModels.ReadAsync(stop).ConfigureAwait(false);
         foreach (var some in erasures.Chunk(QueriesAtOnce))
         {
@@ -81,6 +86,12 @@ internal sealed class ErasureSurvey(ClusterNode node, PluginData journal, IReadO
             {
                 if (await copy.HighestAsync(erasure.Open.Id).ConfigureAwait(false) > 0)
                     holders.Add(new Holder($"the restored copy '{copy.Group.Id.Name}' has an erased entity: delete it", MayPass: false));
+            }
+
+            foreach (var target in targets)
+            {
+                if (await MoveTraces.LacksAsync(target, erasure.Open).ConfigureAwait(false))
+                    holders.Add(new Holder($"a move has copied an erased entity to '{target.Group.Id.Name}': {MoveCure}", MayPass: false));
             }
 
             return holders;
@@ -108,12 +119,10 @@ internal sealed class ErasureSurvey(ClusterNode node, PluginData journal, IReadO
         ? parcel.From.PersistenceId == erasure.Id && PayloadStamp.Split(parcel.Payload).Stamp.Erasure < erasure.Mark
         : parcel.IsErasedBy(erasure.Mark);
 
-    // No erasure reaches a journal that was restored under another name.
-    private List<JournalClient> RestoredJournals() => node.Root?.Local.Copy is not { } root ? [] :
+    private List<JournalClient> OtherJournals() => node.Root?.Local.Copy is not { } root ? [] :
     [
         .. from id in root.Groups.Keys
            where node.DescriptorOf(id)?.Kind is GroupKind.Journal && !HasGroup(id.Name.Value)
-           where RestoredCopy.In(root, id.Name.Value) is not null
            select new JournalClient(node.ClientOf(id), node.Time, CopyTimeout),
     ];
 

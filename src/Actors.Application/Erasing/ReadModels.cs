@@ -31,7 +31,7 @@ internal sealed class ReadModels(
     public async Task<Func<OpenErasure, int, IEnumerable<Holder>>> ReadAsync(CancellationToken stop)
     {
         var records = FindAdmin() is { } admin ? await admin.RecordsAsync(stop).ConfigureAwait(false) : [];
-        records.RemoveAll(each => !Source.IsIn(each.Record.Shape.Source, plugin));
+        records.RemoveAll(each => Source.PluginIn(each.Record.Shape.Source) != plugin);
         return (erasure, group) => records.Select(each => HolderOf(each.Name, each.Record, erasure, group)).OfType<Holder>()
             .Select(holder => holder with { IsProjection = true });
     }

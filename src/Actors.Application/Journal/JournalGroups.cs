@@ -23,12 +23,15 @@ internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients, string
 
     public IReadOnlyList<string> Names => field ??= [.. clients.Select(client => client.Group.Id.Value)];
 
+    /// <summary>The index of the group of <paramref name="id"/>. Stored data depends on this hash.</summary>
+    public static int IndexOf(string id, int count) =>
+        count == 1 ? 0 : (int)(XxHash64.HashToUInt64(Encoding.UTF8.GetBytes(id)) % (ulong)count);
+
     /// <summary>The same groups with another time limit for their requests.</summary>
     public JournalGroups Within(TimeSpan limit) =>
         new([.. clients.Select(client => client.Within(limit))], setting, awaitsImport) { _stored = _stored };
 
-    /// <summary>The index of the group of <paramref name="id"/>. Stored data depends on this hash.</summary>
-    public int IndexOf(string id) => Count == 1 ? 0 : (int)(XxHash64.HashToUInt64(Encoding.UTF8.GetBytes(id)) % (ulong)Count);
+    public int IndexOf(string id) => IndexOf(id, Count);
 
     public Task<JournalLayout> LayoutAsync() => clients[0].LayoutAsync();
 

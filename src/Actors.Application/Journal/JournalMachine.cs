@@ -539,9 +539,7 @@ internal sealed class JournalMachine
     /// <summary>Reads a page of persistence ids, in the order in which they came.</summary>
     private static void ReadIds(long after, IStateReader state, ByteWriter answer)
     {
-        var counters = JournalCounters.Of(state);
-        MoveState.RequireAllData(counters.Move, state);
-        var last = counters.Ids;
+        var last = JournalCounters.Of(state).Ids;
         answer.Int64(last);
         if (after >= last)
             return;

@@ -45,9 +45,15 @@ internal sealed class PersistenceGroups(
     /// <summary>The first group of the plugin <c>replicated</c>.</summary>
     public GroupId DefaultJournal => new(Settings.GroupOf(PluginSettings.DefaultJournal));
 
+    /// <summary>The data of the actors that name no plugin; null when their journal is not replicated.</summary>
+    public PluginData? DefaultData => DefaultPlugin is { } plugin ? DataOf(plugin) : null;
+
     public Jobs Jobs => host.Node.Jobs;
 
     private PluginSettings Settings => field ??= new PluginSettings(system.Settings.Config);
+
+    private string? DefaultPlugin =>
+        system.Settings.Config.GetString("akka.persistence.journal.plugin") is var plugin && Settings.Ids.Contains(plugin) ? plugin : null;
 
     /// <summary>Starts the groups of all plugins that have settings.</summary>
     public void StartPlugins()
@@ -105,11 +111,7 @@ internal sealed class PersistenceGroups(
     }
 
     /// <summary>True when the actors that name no plugin use this journal.</summary>
-    public bool IsDefault(string first)
-    {
-        var plugin = system.Settings.Config.GetString("akka.persistence.journal.plugin");
-        return Settings.Ids.Contains(plugin) && Settings.GroupOf(plugin) == first;
-    }
+    public bool IsDefault(string first) => DefaultPlugin is { } plugin && Settings.GroupOf(plugin) == first;
 
     private IReplicatedGroup GroupOf(string name, string first, TimeSpan keepsFor)
     {

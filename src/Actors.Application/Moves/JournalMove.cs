@@ -38,7 +38,7 @@ public static class JournalMove
     public static async Task CompleteAsync(ActorSystem system, string from, string to, CancellationToken cancellation = default)
     {
         var run = await CreateRunAsync(PartsOf(system), from, to).ConfigureAwait(false);
-        await run.CompleteAsync(stop => AwaitSendersAsync(PartsOf(system), from, stop), cancellation).ConfigureAwait(false);
+        await run.CompleteAsync(from, stop => AwaitSendersAsync(PartsOf(system), from, stop), cancellation).ConfigureAwait(false);
     }
 
     private static HostParts PartsOf(ActorSystem system) => HostParts.Of(system ?? throw new ArgumentNullException(nameof(system)));
@@ -81,7 +81,7 @@ public static class JournalMove
         }
     }
 
-    /// <summary>A rebuild cannot tell which events have sent their messages. So all of them must have done that.</summary>
+    /// <summary>In the target, all copied events count as having sent their messages.</summary>
     private static async Task AwaitSendersAsync(HostParts parts, string plugin, CancellationToken cancellation)
     {
         var harmless = parts.Plan.Features.OfType<IDeclaresProjection>().Where(each => !each.CanSend).Select(each => each.ProjectionName);
@@ -89,7 +89,7 @@ public static class JournalMove
         for (var waited = TimeSpan.Zero; parts.ProjectionAdmins.Find() is { } admin; waited += LagDelay)
         {
             var all = await admin.ListAsync(cancellation).ConfigureAwait(false);
-            var senders = all.Where(each => Source.IsIn(each.Source, plugin)).ExceptBy(harmless, each => each.Name);
+            var senders = all.Where(each => Source.PluginIn(each.Source) == plugin).ExceptBy(harmless, each => each.Name);
             if (senders.FirstOrDefault(each => waited == TimeSpan.Zero || !each.Slices.All(HasCaughtUp)) is not { } behind)
                 return;
             if (waited > limit)

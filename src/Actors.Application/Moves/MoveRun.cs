@@ -42,11 +42,13 @@ internal sealed class MoveRun(JournalGroups source, JournalGroups target, long r
             return;
         foreach (var group in _sources.Concat(_targets))
             await group.BeginAsync().ConfigureAwait(false);
+        await Task.WhenAll(_targets.Select(group => group.FinishAsync(MoveStep.ClearRows))).ConfigureAwait(false);
         await _histories.RunAsync(cancellation).ConfigureAwait(false);
     }
 
+    /// <param name="plugin">The id of the source.</param>
     /// <param name="whenRead">Ends when the readers of the source have all of its events.</param>
-    public async Task CompleteAsync(Func<CancellationToken, Task> whenRead, CancellationToken cancellation)
+    public async Task CompleteAsync(string plugin, Func<CancellationToken, Task> whenRead, CancellationToken cancellation)
     {
         await PrepareAsync(cancellation).ConfigureAwait(false);
         try
@@ -63,7 +65,9 @@ internal sealed class MoveRun(JournalGroups source, JournalGroups target, long r
         }
 
         await SetAsync(_sources, MovePhase.Moved).ConfigureAwait(false);
-        await SetAsync(_targets, MovePhase.Open).ConfigureAwait(false);
+        var origin = new MoveOrigin(plugin, await FormerGroupsAsync().ConfigureAwait(false));
+        foreach (var group in _targets)
+            await group.OpenAsync(origin).ConfigureAwait(false);
         await Task.WhenAll(_sources.Select(group => group.FinishAsync(MoveStep.Empty))).ConfigureAwait(false);
     }
 
@@ -95,9 +99,15 @@ internal sealed class MoveRun(JournalGroups source, JournalGroups target, long r
         }
     }
 
+    private async Task<FormerGroup[]> FormerGroupsAsync()
+    {
+        var earlier = (await MovingGroup.StatusAsync(source.Unchecked[0]).ConfigureAwait(false)).State.Origin?.Groups ?? [];
+        var revisions = await Task.WhenAll(source.Unchecked.Select(group => group.PresentAsync())).ConfigureAwait(false);
+        return [.. earlier, .. source.Names.Select((name, index) => new FormerGroup(name, index, source.Count, revisions[index]))];
+    }
+
     private async Task CloseAndCopyAsync(Func<CancellationToken, Task> whenRead, CancellationToken cancellation)
     {
-        await Task.WhenAll(_targets.Select(group => group.FinishAsync(MoveStep.ClearRows))).ConfigureAwait(false);
         await SetAsync(_sources, MovePhase.Closed).ConfigureAwait(false);
         await source.SweepAllAsync().ConfigureAwait(false);
         await Task.WhenAll(_sources.Select(group => DrainAsync(group, cancellation))).ConfigureAwait(false);

@@ -15,13 +15,18 @@ internal sealed class MovingGroup(JournalClient journal, MoveState first)
 
     public static async Task<MoveStatus> StatusAsync(JournalClient journal)
     {
-        var answer = new ByteReader(await journal.QueryAsync(JournalClient.Begin(JournalRequest.ReadMove)).ConfigureAwait(false));
+        if (await journal.TryQueryAsync(JournalClient.Begin(JournalRequest.ReadMove)).ConfigureAwait(false) is not { } bytes)
+            return new MoveStatus(MoveState.None, Ids: 0, LatestCall: 0);       // no group moves while a node has the last release
+        var answer = new ByteReader(bytes);
         return new MoveStatus(MoveState.Decode(answer.Block()), Ids: answer.Int64(), LatestCall: answer.Int64());
     }
 
     public Task BeginAsync() => journal.SubmitAsync(Command(MoveStep.Begin, first));
 
     public Task SetAsync(MovePhase phase) => journal.SubmitAsync(Command(MoveStep.SetPhase, first with { Phase = phase }));
+
+    public Task OpenAsync(MoveOrigin origin) =>
+        journal.SubmitAsync(Command(MoveStep.SetPhase, first with { Phase = MovePhase.Open, Origin = origin }));
 
     /// <summary>Takes a step with a cursor, and returns the next one; empty at the end.</summary>
     public async Task<byte[]> AdvanceAsync(MoveStep step, byte[] cursor)

@@ -14,6 +14,7 @@ using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
 using Actors.Persistence.Members;
 using Actors.Persistence.Monitoring;
+using Actors.Persistence.Moves;
 using Actors.Persistence.Projections;
 using Actors.ThinClients;
 using Actors.Transactions;
@@ -240,8 +241,9 @@ internal static class ApplicationParts
             new SkipGuard(parts.System, parts.IsMember ? parts.Programs : null, parts.Plan.JoinsByAddress),
             (source, entity) => new EntityEventDecoder(parts.Entities, source, entity)));
 
-        public ProjectionAdmins ProjectionAdmins =>
-            parts.Once(host => new ProjectionAdmins(host, [.. parts.Plan.Features.OfType<IDeclaresProjection>()]));
+        public ProjectionAdmins ProjectionAdmins => parts.Once(host => new ProjectionAdmins(host, new Rebuilds(
+            [.. parts.Plan.Features.OfType<IDeclaresProjection>()],
+            (source, earlier) => MoveTraces.FindCopiedAsync(parts.Journals.DataOf(source.Plugin), source, earlier))));
 
         public EntityProjectionWait EntityWaits => parts.Once(_ => new EntityProjectionWait(parts.Projections, parts.Entities));
     }

@@ -32,6 +32,7 @@ internal sealed class ProjectionFeature<T> : NodeFeature, IDeclaresProjection wh
         if (settings.Order is EventOrder.PerId && CanSend && typeof(T).IsAssignableTo(typeof(IStateMachine)))
             throw new ConfigurationException($"projection '{name}': a state machine with messages or effects needs Order = Commits");
         Source = source;
+        Settings = settings;
         ReadsErasures = settings.ReadsErasures || Entity is not null;
         Steps = [StartStep.In(NodeStage.Application, parts => parts.Projections.Start<T>(name, NameInCode ?? name, source, settings))];
     }
@@ -46,6 +47,8 @@ internal sealed class ProjectionFeature<T> : NodeFeature, IDeclaresProjection wh
     public Type Class => typeof(T);
 
     public Source Source { get; }
+
+    public ProjectionSettings Settings { get; }
 
     public Type? Entity { get; } = ProjectionForm.Of(typeof(T)).Entity;
 

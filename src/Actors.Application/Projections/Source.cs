@@ -30,10 +30,9 @@ public sealed class Source
     public override string ToString() =>
         (TagName.Length == 0 ? "all events" : $"tag '{TagName}'") + (Plugin == DefaultPlugin ? "" : $" in {Plugin}");
 
-    /// <summary>True when the source with a stored text has events of that journal.</summary>
-    internal static bool IsIn(string storedSource, string plugin) => plugin == DefaultPlugin
-        ? storedSource == All.ToString() || storedSource.EndsWith('\'')
-        : storedSource.EndsWith($" in {plugin}", StringComparison.Ordinal);
+    /// <summary>The journal of the source with a stored text.</summary>
+    internal static string PluginIn(string storedSource) =>
+        storedSource == All.ToString() || storedSource.EndsWith('\'') ? DefaultPlugin : storedSource.Split(" in ")[^1];
 
     /// <summary>True when an event of this source with these tags also belongs to the source with a stored text.</summary>
     internal bool WasIn(string storedSource, IReadOnlyList<string> tags) =>

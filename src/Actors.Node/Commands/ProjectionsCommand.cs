@@ -77,7 +77,7 @@ internal static class ProjectionsCommand
         var yes = new Option<bool>("--yes") { Description = "Confirms that the read model is away until it has caught up" };
         var with = new Option<bool>("--with-messages") { Description = "Sends the messages and effects of all events again" };
         var without = new Option<bool>("--without-messages")
-        { Description = "Leaves out the messages and effects of the events that the state machine has got before" };
+        { Description = "Leaves out the messages and effects of the events that the projection has got before" };
         return ClientCommand.Create(terminal, "rebuild", Description, [name, yes, with, without], context =>
         {
             if (!context.Parsed.GetValue(yes))

@@ -84,6 +84,7 @@ internal static class GroupLevel
     public const int ErasureBounds = 8;
     public const int ExpiringMessages = 8;
     public const int ProjectedContexts = 8;
+    public const int JournalMoves = 8;
 
     /// <summary>The highest level of <see cref="ReleaseVersions.OldestPeer"/>. So every node knows it.</summary>
     public const int Base = Regions;

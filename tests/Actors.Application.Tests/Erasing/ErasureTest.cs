@@ -147,7 +147,7 @@ public abstract class ErasureTest : IAsyncLifetime
         ResidentAt(app, id).WaitForProjectionAsync("register", DiaryApp.Patience);
 
     private protected static async Task<EntityErasureEntry> ShowAsync(DiaryApp app, string id = "ann") =>
-        (await HostParts.Of(app.System).EntityViews.Find("persistence")!.ShowAsync("residents", id, default))!.Erasure!;
+        (await HostParts.Of(app.System).EntityViews.Find(JournalOf(app))!.ShowAsync("residents", id, default))!.Erasure!;
 
     private protected static Task ShowsAsync(DiaryApp app, string done, string id = "ann") => Eventually.TrueAsync(
         $"'{done}' is done", async () => (await ShowAsync(app, id)).Done.Exists(line => line.StartsWith(done, StringComparison.Ordinal)));
@@ -156,6 +156,8 @@ public abstract class ErasureTest : IAsyncLifetime
         $"the erasures are {status}",
         async () => await MixedCluster.HealthAsync(app, "erasures") is var check
             && check.Status == status && $"{check.Description}".Contains(text));
+
+    private static string JournalOf(DiaryApp app) => HostParts.Of(app.System).Journals.DefaultData!.Known!.Names[0];
 
     private protected void Declare(ActorsBuilder app)
     {

@@ -5,6 +5,7 @@ using Actors.Persistence.EntityStore;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Import;
 using Actors.Persistence.IndexStore;
+using Actors.Persistence.Moves;
 using Actors.Persistence.Projections;
 using Actors.Typed;
 using Akka.Actor;
@@ -32,8 +33,16 @@ public sealed class StoredRecordsTests
                 .. await RosterAsync(), .. await FifthLevelAsync(), .. await SubscriptionsAsync(), .. await RecoveriesAsync(),
                 .. await KeptRangeAsync(), .. await BatchPartsAsync(), .. await RestAsync(), .. await ImportAsync(),
                 .. await SecondImportAsync(), .. await EntitiesAsync(), .. await ParcelMarksAsync(), .. await AliasesAsync(),
-                .. await IndexesAsync(usesClaims: false), .. await IndexesAsync(usesClaims: true),
+                .. await IndexesAsync(usesClaims: false), .. await IndexesAsync(usesClaims: true), .. MoveRecords(),
             ]);
+
+    private static IEnumerable<string> MoveRecords()
+    {
+        var origin = new MoveOrigin("plugin", [new FormerGroup("old-2", Index: 1, Count: 2, Revision: 9)], CopiedUpTo: 7);
+        var state = new MoveState(MovePhase.Moved, Run: 4, Partner: "new") { Origin = origin };
+        Assert.Equivalent(state, MoveState.Decode(state.Encode()), strict: true);
+        return [Line("move, state", state.Encode())];
+    }
 
     private static async Task<IEnumerable<string>> JournalAsync()
     {

@@ -64,14 +64,10 @@ public sealed class MoveManualTests : IAsyncLifetime
         await JournalMove.CompleteAsync(system, JournalPlugins.Replicated.Journal, journal.PluginId);
         var mailed = _mailbox.Lines.Distinct().Order().ToList();
         _mailbox.Lines.Clear();
-        _mailbox.MovedAt = DateTimeOffset.UtcNow;
 
         await StartAsync(hasMoved: true);
-        var refusal = await Assert.ThrowsAsync<Replication.Operations.OperationFailedException>(
-            () => App.System.GetProjections().RebuildWithoutMessagesAsync("cities"));
-        Assert.Contains("now reads another journal", refusal.Message);
         await App.System.GetProjections().RebuildAsync("cities");
-        await App.System.GetProjections().RebuildWithMessagesAsync("mails");
+        await App.System.GetProjections().RebuildWithoutMessagesAsync("mails");
 
         Assert.Equal(["a", "b", "deal"], mailed);
         await RequireIndexesAsync();
@@ -158,8 +154,6 @@ public sealed class MoveManualTests : IAsyncLifetime
         public ConcurrentQueue<string> Effects { get; } = [];
 
         public ConcurrentQueue<string> Lines { get; } = [];
-
-        public DateTimeOffset MovedAt { get; set; }
     }
 
     /// <summary>Its call before the move never ends, so the effect is claimed.</summary>
@@ -178,7 +172,7 @@ public sealed class MoveManualTests : IAsyncLifetime
     {
         protected override Task HandleAsync(EventEnvelope envelope, CancellationToken cancellation)
         {
-            if (envelope.Event is Jotted line && envelope.Timestamp > mailbox.MovedAt.UtcTicks)
+            if (envelope.Event is Jotted line)
                 mailbox.Lines.Enqueue(line.Text);
             return Task.CompletedTask;
         }

@@ -34,7 +34,7 @@ public abstract class MoveTest : DealTest
     {
         await PrepareAsync();
         var run = await MoveRun.CreateAsync(Journal, Target);
-        await Assert.ThrowsAsync<IOException>(() => run.CompleteAsync(_ => Task.FromException(new IOException()), CancellationToken.None));
+        await Assert.ThrowsAsync<IOException>(() => run.CompleteAsync(From, _ => Task.FromException(new IOException()), default));
     }
 
     private protected async Task<List<string>> TargetBacklogAsync(Replication.BacklogList list)

@@ -2,7 +2,6 @@ using System.Text;
 using Actors.Application.Tests.Durable;
 using Actors.Persistence.EntityStore;
 using Actors.Persistence.Moves;
-using Actors.Persistence.Projections;
 using Actors.Persistence.TransactionStore;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -11,7 +10,7 @@ using Actors.Wire;
 using Akka.Hosting;
 using Akka.Persistence.Hosting;
 using Akka.Persistence.Journal;
-using Akka.Persistence.Query;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Application.Tests.Moves;
 
@@ -125,17 +124,37 @@ public sealed class MoveTests : MoveTest
     }
 
     [Fact]
+    public async Task A_node_is_unhealthy_while_its_default_journal_is_incomplete_or_has_moved()
+    {
+        await StartAsync(groups: 1, hasMoved: false);
+        await RunAsync("record a");
+        await PrepareAsync();
+        await RequireHealthAsync(HealthStatus.Healthy, "");
+
+        await StartAsync(groups: 1, hasMoved: true);
+        await RequireHealthAsync(HealthStatus.Unhealthy, "the journal is an incomplete copy of 'persistence'");
+        await StartAsync(groups: 1, hasMoved: false);
+        await CompleteAsync();
+        await RequireHealthAsync(HealthStatus.Unhealthy, "the journal has moved to 'persistence.large'");
+        await StartAsync(groups: 1, hasMoved: true);
+        Assert.Equal(["a"], await RunAsync());
+        await RequireHealthAsync(HealthStatus.Healthy, "");
+    }
+
+    [Fact]
     public async Task A_later_call_fences_one_that_hangs_and_opens_its_source()
     {
         await StartAsync(groups: 2, hasMoved: false);
         await RunAsync("record a");
         await PrepareAsync();
         var closed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var hanging = (await MoveRun.CreateAsync(Journal, Target)).CompleteAsync(HangAsync, CancellationToken.None);
+        var hanging = (await MoveRun.CreateAsync(Journal, Target)).CompleteAsync(From, HangAsync, CancellationToken.None);
         await closed.Task;
         var write = RunAsync("record b");
+        await RequireHealthAsync(HealthStatus.Degraded, "the journal is closed for its move to 'persistence.large'");
 
         await PrepareAsync();
+        await RequireHealthAsync(HealthStatus.Healthy, "");
         Assert.Equal(["a", "b"], await write);
         Knobs.Go.SetResult();
 
@@ -223,20 +242,8 @@ public sealed class MoveTests : MoveTest
         Assert.Equal(timers, (await TargetBacklogAsync(BacklogList.Timers)).Count);
     }
 
-    [Fact]
-    public async Task A_sending_projection_that_is_behind_keeps_the_journal_where_it_is()
-    {
-        await StartAsync(groups: 1, hasMoved: false, actors => actors.AddProjection<Mails>("mails")
-            .ConfigureAkka(akka => akka.AddHocon($"{From}.timeout = 10 s", HoconAddMode.Prepend)));
-        await RunAsync("record a");
-        await App.System.WaitForProjectionAsync("mails", "book-ann", DiaryApp.Patience);
-        await App.System.GetProjections().PauseAsync("mails");
-
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(CompleteAsync);
-
-        Assert.StartsWith("projection 'mails' has not handled all events", failure.Message);
-        Assert.Equal(["a", "b"], await RunAsync("record b"));
-    }
+    private Task RequireHealthAsync(HealthStatus status, string text) => Eventually.TrueAsync($"the journal is {status}", async () =>
+        await MixedCluster.HealthAsync(App, "journal") is var check && check.Status == status && $"{check.Description}".Contains(text));
 
     /// <summary>A draft that sets one timer.</summary>
     private async Task<JournalPart> DraftAsync(string id)
@@ -252,12 +259,6 @@ public sealed class MoveTests : MoveTest
         var shard = new TermKey("books", "drafts");
         var term = await Journal.TransactionsOf($"book-{id}").BeginTermAsync(shard);
         return new JournalPart($"book-{id}", Version: 0, new Draft(shard, term, new Content(Upload: 0, Parts: 0, bytes.Memory)));
-    }
-
-    [KeepsNoPersonalData]
-    internal sealed class Mails : AtLeastOnceProjection
-    {
-        protected override Task HandleAsync(EventEnvelope envelope, CancellationToken cancellation) => Task.CompletedTask;
     }
 
     public sealed class SameEvent : IWriteEventAdapter

@@ -1,3 +1,4 @@
+using Actors.Persistence.Moves;
 using Actors.Replication.Operations;
 using Actors.Wire;
 
@@ -42,6 +43,10 @@ internal sealed class ErasureJournal(JournalClient journal)
             hasMore = await journal.SubmitAsync(Command(ErasureStep.Search)).ConfigureAwait(false) is { Span: [1] };
         return upkeep.OldestErasure is not null;
     }
+
+    /// <summary>The groups that had this one's entities before moves.</summary>
+    public async Task<FormerGroup[]> ReadFormerGroupsAsync() =>
+        (await MovingGroup.StatusAsync(journal).ConfigureAwait(false)).State.Origin?.Groups ?? [];
 
     /// <summary>Some of them; none at the end.</summary>
     public async Task<ListedErasure[]> ReadUnlistedAsync()

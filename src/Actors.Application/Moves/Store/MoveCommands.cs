@@ -42,10 +42,15 @@ internal static class MoveCommands
             case (MoveStep.Begin, MovePhase.Open or MovePhase.Closed, MovePhase.Open):
             case (MoveStep.Begin, MovePhase.Open, MovePhase.Filling) when ImportCommand.CountersUnlessImporting(context.State).Ids == 0:
             case (MoveStep.Begin, MovePhase.Filling, MovePhase.Filling) when sent.Partner == stored.Partner:
-            case (MoveStep.SetPhase, not MovePhase.Moved, MovePhase.Open):
+                (sent with { Origin = stored.Origin }).Save(context.State);
+                break;
+            case (MoveStep.SetPhase, MovePhase.Filling, MovePhase.Open) when sent.Origin is { } origin:
+                (sent with { Origin = origin with { CopiedUpTo = JournalCounters.Of(context.State).Events } }).Save(context.State);
+                break;
+            case (MoveStep.SetPhase, MovePhase.Open or MovePhase.Closed, MovePhase.Open):
             case (MoveStep.SetPhase, MovePhase.Open, MovePhase.Closed) when sent.Partner == stored.Partner:
             case (MoveStep.SetPhase, MovePhase.Closed or MovePhase.Moved, MovePhase.Moved) when sent.Partner == stored.Partner:
-                (step is MoveStep.Begin ? sent : stored with { Phase = sent.Phase }).Save(context.State);
+                (stored with { Phase = sent.Phase }).Save(context.State);
                 break;
             case (MoveStep.FindMessage, MovePhase.Closed, _):
                 answer.Raw(FindMessage(context, reader.Block().ToArray()));

@@ -34,7 +34,13 @@ internal sealed record MoveState(MovePhase Phase, long Run, string Partner)
         Phase = 1,
         Run = 2,
         Partner = 3,
+        Origin = 4,
     }
+
+    public static MoveState None { get; } = new(MovePhase.Open, Run: 0, Partner: "");
+
+    /// <summary>Null unless the group was the target of a finished move.</summary>
+    public MoveOrigin? Origin { get; init; }
 
     public string Refusal => Phase switch
     {
@@ -47,7 +53,7 @@ internal sealed record MoveState(MovePhase Phase, long Run, string Partner)
 
     public static MoveState Decode(ReadOnlyMemory<byte> bytes)
     {
-        var move = new MoveState(MovePhase.Open, Run: 0, Partner: "");
+        var move = None;
         for (var field = new FieldReader(bytes); field.Next();)
         {
             move = (Field)field.Number switch
@@ -55,6 +61,7 @@ internal sealed record MoveState(MovePhase Phase, long Run, string Partner)
                 Field.Phase => move with { Phase = (MovePhase)field.Int64() },
                 Field.Run => move with { Run = field.Int64() },
                 Field.Partner => move with { Partner = field.Text() },
+                Field.Origin => move with { Origin = MoveOrigin.Decode(field.Bytes()) },
                 _ => move,
             };
         }
@@ -65,11 +72,12 @@ internal sealed record MoveState(MovePhase Phase, long Run, string Partner)
     /// <exception cref="NotNowException">A move keeps this command out. A refusal for good would count as an entity's decision.</exception>
     public static void AdmitCommand(JournalRequest request, IStateReader state)
     {
-        var changesData = request is JournalRequest.Write or JournalRequest.WriteMany or JournalRequest.DeleteEvents or JournalRequest.Mark
-            or JournalRequest.SaveSnapshot or JournalRequest.DeleteSnapshots or JournalRequest.Import or JournalRequest.DiscardImport
-            or JournalRequest.CommitEntities or JournalRequest.CommitTransactions or JournalRequest.MarkParcel
-            or JournalRequest.ChangeIndex or JournalRequest.ChangeClaims;
-        if (changesData && PhaseOf(state) is not MovePhase.Open)
+        // A probe of the group is an empty Skip.
+        var addsNoWork = request is JournalRequest.Move or JournalRequest.Copy or JournalRequest.AddPart or JournalRequest.Found
+            or JournalRequest.Skip or JournalRequest.ChangeRoster or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents
+            or JournalRequest.DropKeptEvents or JournalRequest.NoteWaiter or JournalRequest.ChangeErasures
+            or JournalRequest.SettleTransactions;
+        if (!addsNoWork && PhaseOf(state) is not MovePhase.Open)
             throw new NotNowException(In(state).Refusal);
     }
 
@@ -83,17 +91,11 @@ internal sealed record MoveState(MovePhase Phase, long Run, string Partner)
     /// <exception cref="CommandRejectedException">An actor, a list or a projection would take a part of the data for the whole.</exception>
     public static void AdmitQuery(JournalRequest request, IStateReader state)
     {
-        var needsAllData = request is JournalRequest.ReadHighest or JournalRequest.ReadSnapshot or JournalRequest.ReadEntity
-            or JournalRequest.ReadIndex or JournalRequest.ReadAll or JournalRequest.ReadSlice
-            or JournalRequest.CountEvents or JournalRequest.ScanEvents or JournalRequest.ReadEvents;
-        if (needsAllData)
-            RequireAllData(PhaseOf(state), state);
-    }
-
-    /// <inheritdoc cref="AdmitQuery"/>
-    public static void RequireAllData(MovePhase phase, IStateReader state)
-    {
-        if (phase is MovePhase.Filling or MovePhase.Moved)
+        var isOfUpkeep = request is JournalRequest.ReadMove or JournalRequest.ReadGroups or JournalRequest.ReadPart
+            or JournalRequest.ListIds or JournalRequest.ListSnapshots or JournalRequest.ListHolders or JournalRequest.HasKeptEvents
+            or JournalRequest.IsSubscriptionAtRest or JournalRequest.ReadImport or JournalRequest.ReadUpkeep
+            or JournalRequest.ReadErasures or JournalRequest.ReadTransactions;
+        if (!isOfUpkeep && PhaseOf(state) is MovePhase.Filling or MovePhase.Moved)
             throw new CommandRejectedException(In(state).Refusal);
     }
 
@@ -120,6 +122,8 @@ internal sealed record MoveState(MovePhase Phase, long Run, string Partner)
         fields.Int64((int)Field.Phase, (long)Phase);
         fields.Int64((int)Field.Run, Run);
         fields.Text((int)Field.Partner, Partner);
+        if (Origin is not null)
+            fields.Bytes((int)Field.Origin, Origin.Encode());
     });
 
     public void Save(IStateSpace state)

@@ -14,6 +14,8 @@ internal interface IDeclaresProjection
 
     Source Source { get; }
 
+    ProjectionSettings Settings { get; }
+
     /// <summary>The class whose events it gets; null for a projection of all events or of a tag.</summary>
     Type? Entity { get; }
 

@@ -24,14 +24,11 @@ public sealed class ProjectionAdmin
     private readonly TypedGroup<ControlRequest, ControlReply> _control;
     private readonly TimeProvider _time;
     private readonly ProjectionRoster? _roster;
-    private readonly Func<string, IDeclaresProjection?>? _findDeclared;
+    private readonly Rebuilds _rebuilds;
 
-    /// <param name="findDeclared">Gives null for a projection that this node's program lacks.</param>
-    internal ProjectionAdmin(
-        IReplicatedGroup control, TimeProvider time, ProjectionRoster? roster = null,
-        Func<string, IDeclaresProjection?>? findDeclared = null)
+    internal ProjectionAdmin(IReplicatedGroup control, TimeProvider time, ProjectionRoster? roster = null, Rebuilds? rebuilds = null)
     {
-        _findDeclared = findDeclared;
+        _rebuilds = rebuilds ?? Rebuilds.WithoutProgram;
         _control = new(control);
         _time = time;
         _roster = roster;
@@ -90,39 +87,19 @@ public sealed class ProjectionAdmin
     /// <see cref="RebuildWithMessagesAsync"/> or <see cref="RebuildWithoutMessagesAsync"/> then.
     /// </remarks>
     /// <inheritdoc cref="StatusAsync"/>
-    public async Task<ProjectionStatus> RebuildAsync(string name, CancellationToken cancellation = default)
-    {
-        var declared = _findDeclared?.Invoke(name);
-        if (declared is { CanSend: false })
-            return await RebuildWithMessagesAsync(name, cancellation).ConfigureAwait(false);
-
-        var record = await ReadAsync(name, cancellation).ConfigureAwait(false);
-        var risk = declared is null ? "is not in this node's program, and may send" : "would send";
-        var choices = record.IsStateMachine
-            ? "choose --with-messages or --without-messages (RebuildWithMessagesAsync or RebuildWithoutMessagesAsync)"
-            : "confirm that with --with-messages (RebuildWithMessagesAsync)";
-        throw GroupOperator.Refused($"projection '{name}' {risk} its old messages and effects again: {choices}");
-    }
+    public Task<ProjectionStatus> RebuildAsync(string name, CancellationToken cancellation = default) =>
+        RebuildAsync(name, _rebuilds.PlainAsync, cancellation);
 
     /// <summary>Rebuilds a projection. Each event sends its messages and emits its effects again.</summary>
     /// <inheritdoc cref="StatusAsync"/>
     public Task<ProjectionStatus> RebuildWithMessagesAsync(string name, CancellationToken cancellation = default) =>
-        OrderAsync(name, ProjectionOrder.Rebuild, cancellation);
+        RebuildAsync(name, _rebuilds.WithMessagesAsync, cancellation);
 
     /// <summary>Rebuilds a state machine. Events that it has got before send no messages and emit no effects this time.</summary>
-    /// <remarks>It is refused for a projection that now reads another journal, because its offsets say nothing there.</remarks>
+    /// <remarks>After a <see cref="JournalMove"/>, an <see cref="AtLeastOnceProjection"/> continues with the first new event.</remarks>
     /// <inheritdoc cref="StatusAsync"/>
-    public async Task<ProjectionStatus> RebuildWithoutMessagesAsync(string name, CancellationToken cancellation = default)
-    {
-        var record = await ReadAsync(name, cancellation).ConfigureAwait(false);
-        if (_findDeclared?.Invoke(name) is { } declared && !Source.IsIn(record.Shape.Source, declared.Source.Plugin))
-        {
-            throw GroupOperator.Refused($"projection '{name}' now reads another journal, so it cannot tell which events have sent "
-                + "their messages: let it ignore those by their time, and rebuild it with --with-messages");
-        }
-
-        return await OrderAsync(new ControlRequest.RebuildWithoutMessages(name), cancellation).ConfigureAwait(false);
-    }
+    public Task<ProjectionStatus> RebuildWithoutMessagesAsync(string name, CancellationToken cancellation = default) =>
+        RebuildAsync(name, _rebuilds.WithoutMessagesAsync, cancellation);
 
     /// <summary>Lets one projection pass over one event, until its next rebuild. Its stopped slices continue.</summary>
     /// <inheritdoc cref="StatusAsync"/>
@@ -176,6 +153,13 @@ public sealed class ProjectionAdmin
 
     internal Task<ProjectionStatus> OrderAsync(string name, ProjectionOrder order, CancellationToken cancellation = default) =>
         OrderAsync(new ControlRequest.Order(name, order), cancellation);
+
+    private async Task<ProjectionStatus> RebuildAsync(
+        string name, Func<string, ProjectionRecord, Task<ControlRequest>> choose, CancellationToken cancellation)
+    {
+        var record = await ReadAsync(name, cancellation).ConfigureAwait(false);
+        return await OrderAsync(await choose(name, record).ConfigureAwait(false), cancellation).ConfigureAwait(false);
+    }
 
     private async Task<ProjectionStatus> OrderAsync(ControlRequest order, CancellationToken cancellation)
     {

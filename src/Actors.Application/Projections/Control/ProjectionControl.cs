@@ -55,6 +55,7 @@ internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlRe
     {
         Delete when Call.State.LibraryLevel < GroupLevel.ProjectionDeletions => int.MaxValue,
         Skip or RebuildWithoutMessages or LookWithHistory when !CanRecover => int.MaxValue,
+        FollowMove when Call.State.LibraryLevel < GroupLevel.JournalMoves => int.MaxValue,
         _ => GroupLevel.First,
     };
 
@@ -89,6 +90,7 @@ internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlRe
             case Order { What: ProjectionOrder.Rebuild }: record = Rebuilt(command.Name, record, leavesOutMessages: false); break;
             case Order order: PauseOrResume(record, order.What is ProjectionOrder.Pause); break;
             case RebuildWithoutMessages: record = Rebuilt(command.Name, record, leavesOutMessages: true); break;
+            case FollowMove move: record = Moved(move, record); break;
             case Skip skip: OnSkip(record, skip); break;
         }
 
@@ -245,6 +247,19 @@ internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlRe
         record.LeavesOutMessages = leavesOutMessages;
         record.EarlierShape = old.EarlierShape ?? old.Shape;
         Histories[name] = HistoryOf(name) with { Skips = [] };
+        return record;
+    }
+
+    private ProjectionRecord Moved(FollowMove move, ProjectionRecord old)
+    {
+        var record = Rebuilt(move.Name, old, leavesOutMessages: false);
+        if (record.Shape != move.Shape || old.Shape.Source == move.Shape.Source)
+            throw new CommandRejectedException($"projection '{move.Name}' has changed meanwhile, or a node still reads its old journal");
+        record.LeavesOutMessages = true;
+        if (old.IsStateMachine)
+            Histories[move.Name] = ProjectionHistory.None with { Projected = [new(move.Shape with { Slices = 1 }, 0, move.CopiedUpTo)] };
+        else
+            record.Start = string.Join('.', move.CopiedUpTo);
         return record;
     }
 

@@ -8,6 +8,7 @@ namespace Actors.Hosting.Projections;
 [JsonDerivedType(typeof(Order), "order"), JsonDerivedType(typeof(Look), "look"), JsonDerivedType(typeof(ListNames), "names")]
 [JsonDerivedType(typeof(Delete), "delete"), JsonDerivedType(typeof(Skip), "skip")]
 [JsonDerivedType(typeof(RebuildWithoutMessages), "replay"), JsonDerivedType(typeof(LookWithHistory), "history")]
+[JsonDerivedType(typeof(FollowMove), "moved")]
 internal abstract record ControlRequest(string Name)
 {
     /// <summary>A node can run the projection. The reply has its turns.</summary>
@@ -42,6 +43,10 @@ internal abstract record ControlRequest(string Name)
     public sealed record Order(string Name, ProjectionOrder What) : ControlRequest(Name);
 
     public sealed record RebuildWithoutMessages(string Name) : ControlRequest(Name);
+
+    /// <summary>A rebuild without messages in the target of a move. A projection that is no state machine only continues.</summary>
+    /// <param name="CopiedUpTo">For each group, the last place of the events that the projection has got from the source.</param>
+    public sealed record FollowMove(string Name, ProjectionShape Shape, long[] CopiedUpTo) : ControlRequest(Name);
 
     public sealed record Skip(string Name, EventId Event) : ControlRequest(Name);
 

@@ -13,6 +13,9 @@ internal sealed class SlicePlan(ProjectionParts parts, ProjectionRecord? record,
     /// <summary>The shape of the offsets that a rebuild is about to remove.</summary>
     public ProjectionShape? EarlierShape => record?.EarlierShape;
 
+    /// <summary>True for a handler that keeps what it has done, and begins after the events that a move has copied.</summary>
+    public bool FollowsMove => record is { LeavesOutMessages: true, IsStateMachine: false };
+
     public static async Task<SlicePlan> ReadAsync(ProjectionParts parts, Turn turn)
     {
         if (turn.Generation == 0)
@@ -24,7 +27,7 @@ internal sealed class SlicePlan(ProjectionParts parts, ProjectionRecord? record,
     /// <summary>Where a slice with this stored offset continues.</summary>
     public SliceOffset StartAfter(string offset, JournalGroups journal)
     {
-        if (offset.Length == 0 && parts.Settings.StartFrom is StartFrom.Now)
+        if (offset.Length == 0 && (parts.Settings.StartFrom is StartFrom.Now || FollowsMove))
         {
             offset = record?.Start
                 ?? throw new OperationFailedException(Outcome.Unavailable, $"StartFrom.Now waits until all nodes run {VersionNames.Own}");

@@ -13,7 +13,10 @@ internal sealed partial class SliceRun
             await parts.TellAsync(NoteOf(SliceNews.Projected) with { Projected = [.. projected] }).ConfigureAwait(false);
         }
 
-        await parts.Target.ClearAsync(_fence, Stopping).ConfigureAwait(false);
+        if (plan.FollowsMove && parts.Target is HandlerTarget handler)
+            await handler.RewindAsync(_fence).ConfigureAwait(false);
+        else
+            await parts.Target.ClearAsync(_fence, Stopping).ConfigureAwait(false);
         await NoteAsync(SliceNews.Cleared).ConfigureAwait(false);
     }
 

@@ -43,9 +43,11 @@ internal sealed class HandlerTarget(
 
     public Task CommitOffsetAsync(SliceFence fence, string offset, CancellationToken stop) => offsets.CommitAsync(fence, offset, []);
 
+    public Task RewindAsync(SliceFence fence) => offsets.RewindAsync(fence);
+
     public async Task ClearAsync(SliceFence fence, CancellationToken stop)
     {
-        await offsets.RewindAsync(fence).ConfigureAwait(false);
+        await RewindAsync(fence).ConfigureAwait(false);
         await clear(stop).ConfigureAwait(false);
     }
 }

@@ -1,0 +1,71 @@
+using Actors.Persistence.EntityStore;
+using Actors.Persistence.Projections;
+using Actors.Replication.Operations;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Actors.Persistence.Moves;
+
+/// <summary>What health checks, projections and erasures must know of a journal's moves.</summary>
+internal static class MoveTraces
+{
+    private static readonly TimeSpan HealthLimit = TimeSpan.FromMilliseconds(500);
+
+    /// <remarks>A group that does not answer is left to the check <c>replication</c>.</remarks>
+    public static async Task<HealthCheckResult> CheckHealthAsync(JournalGroups journal)
+    {
+        var states = await Task.WhenAll(journal.Within(HealthLimit).Unchecked.Select(FindStateAsync)).ConfigureAwait(false);
+        return states.FirstOrDefault(state => state?.Phase is not (null or MovePhase.Open)) switch
+        {
+            null => HealthCheckResult.Healthy(),
+            { Phase: MovePhase.Closed } closed => HealthCheckResult.Degraded(closed.Refusal),
+            var unusable => HealthCheckResult.Unhealthy(unusable.Refusal),
+        };
+
+        static async Task<MoveState?> FindStateAsync(JournalClient group)
+        {
+            try
+            {
+                return (await MovingGroup.StatusAsync(group).ConfigureAwait(false)).State;
+            }
+            catch (OperationFailedException)
+            {
+                return null;
+            }
+        }
+    }
+
+    /// <summary>For each group, the last place of the events that a move has copied from a projection's earlier source.</summary>
+    /// <returns>Null unless the journal's last move has made <paramref name="source"/> of that one.</returns>
+    public static async Task<long[]?> FindCopiedAsync(PluginData data, Source source, string earlierSource)
+    {
+        if (await data.FindAsync().ConfigureAwait(false) is not { } journal)
+            return null;
+        var all = await Task.WhenAll(journal.Unchecked.Select(MovingGroup.StatusAsync)).ConfigureAwait(false);
+        var origins = all.Select(each => each.State.Origin).OfType<MoveOrigin>().ToList();
+        var isCopy = origins.Count == journal.Count && source.In(origins[0].Plugin).ToString() == earlierSource;
+        return isCopy ? [.. origins.Select(origin => origin.CopiedUpTo)] : null;
+    }
+
+    /// <summary>Those among the other groups that an unfinished move fills from this journal.</summary>
+    public static async Task<List<JournalClient>> FindTargetsAsync(JournalGroups source, IEnumerable<JournalClient> others)
+    {
+        List<JournalClient> targets = [];
+        if ((await MovingGroup.StatusAsync(source.Unchecked[0]).ConfigureAwait(false)).State.Run == 0)
+            return targets;
+        foreach (var other in others)
+        {
+            var state = (await MovingGroup.StatusAsync(other).ConfigureAwait(false)).State;
+            if (state.Phase is MovePhase.Filling && state.Partner == source.Names[0])
+                targets.Add(other);
+        }
+
+        return targets;
+    }
+
+    /// <summary>True when a target has copied the entity only before its erasure.</summary>
+    public static async Task<bool> LacksAsync(JournalClient target, OpenErasure erasure)
+    {
+        var page = await target.ListIdsAsync(prefix: erasure.Id, after: "", limit: 1, onlyWithSkipped: false).ConfigureAwait(false);
+        return page.Ids is [var copy] && copy.Id == erasure.Id && copy.Highest < erasure.Mark;
+    }
+}

@@ -1,0 +1,65 @@
+using Actors.Persistence.Projections;
+using Actors.Replication.Operations;
+
+namespace Actors.Hosting.Projections;
+
+/// <summary>Chooses the order for a rebuild. It refuses one that would send messages again, or lose events, without being told to.</summary>
+/// <param name="declared">The projections of this node's program.</param>
+/// <param name="findCopied">See <see cref="Persistence.Moves.MoveTraces.FindCopiedAsync"/>.</param>
+internal sealed class Rebuilds(List<IDeclaresProjection> declared, Func<Source, string, Task<long[]?>> findCopied)
+{
+    public static Rebuilds WithoutProgram { get; } = new([], (_, _) => Task.FromResult<long[]?>(null));
+
+    public async Task<ControlRequest> PlainAsync(string name, ProjectionRecord record)
+    {
+        var own = Find(name);
+        if (own is { CanSend: false })
+            return await WithMessagesAsync(name, record).ConfigureAwait(false);
+
+        var risk = own is null ? "is not in this node's program, and may send" : "would send";
+        var choices = record.IsStateMachine || await FindMoveAsync(own, record).ConfigureAwait(false) is not null
+            ? "choose --with-messages or --without-messages (RebuildWithMessagesAsync or RebuildWithoutMessagesAsync)"
+            : "confirm that with --with-messages (RebuildWithMessagesAsync)";
+        throw GroupOperator.Refused($"projection '{name}' {risk} its old messages and effects again: {choices}");
+    }
+
+    public async Task<ControlRequest> WithMessagesAsync(string name, ProjectionRecord record)
+    {
+        if (Find(name) is { Settings.StartFrom: StartFrom.Now } own && await FindMoveAsync(own, record).ConfigureAwait(false) is not null)
+            throw LostBeginning(name);
+        return new ControlRequest.Order(name, ProjectionOrder.Rebuild);
+    }
+
+    public async Task<ControlRequest> WithoutMessagesAsync(string name, ProjectionRecord record)
+    {
+        var own = Find(name);
+        var source = own?.Source.ToString() ?? record.Workers.LastOrDefault()?.Shape.Source ?? record.Shape.Source;
+        if (Source.PluginIn(source) == Source.PluginIn(record.Shape.Source))
+            return new ControlRequest.RebuildWithoutMessages(name);
+        if (own is { CanSend: false })
+            throw GroupOperator.Refused($"projection '{name}' has no messages and effects to leave out: rebuild it without that option");
+
+        if (own is null || await FindMoveAsync(own, record).ConfigureAwait(false) is not { } move)
+        {
+            throw GroupOperator.Refused($"projection '{name}' now reads another journal, so it cannot tell which events have sent their "
+                + "messages: use --with-messages. After a JournalMove, keep its tag, and ask a node that has the projection");
+        }
+
+        return record.IsStateMachine && own.Settings.StartFrom is StartFrom.Now ? throw LostBeginning(name) : move;
+    }
+
+    private static OperationFailedException LostBeginning(string name) => GroupOperator.Refused(
+        $"projection '{name}' has StartFrom.Now, so a rebuild would lack all events from before the journal's move: "
+        + "remove that setting, or let an AtLeastOnceProjection continue with --without-messages");
+
+    private IDeclaresProjection? Find(string name) => declared.Find(each => each.ProjectionName == name);
+
+    /// <summary>Null unless the offsets are of a journal that has moved to the projection's present source.</summary>
+    private async Task<ControlRequest.FollowMove?> FindMoveAsync(IDeclaresProjection? own, ProjectionRecord record)
+    {
+        if (own is null || own.Source.Plugin == Source.PluginIn(record.Shape.Source))
+            return null;
+        var places = await findCopied(own.Source, record.Shape.Source).ConfigureAwait(false);
+        return places is null ? null : new(own.ProjectionName, new ProjectionShape(own.Source.ToString(), own.Settings.Slices), places);
+    }
+}

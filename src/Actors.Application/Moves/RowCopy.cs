@@ -4,7 +4,7 @@ using Actors.Typed.Messaging;
 
 namespace Actors.Persistence.Moves;
 
-/// <summary>Copies what entities have beside their events, from a closed source whose channels are empty.</summary>
+/// <summary>Copies what entities have beside their events. The source must be closed, and its channels empty.</summary>
 /// <param name="targets">One for each group of <paramref name="target"/>.</param>
 internal sealed class RowCopy(JournalGroups target, IReadOnlyList<MovingGroup> targets)
 {

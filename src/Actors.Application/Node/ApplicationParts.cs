@@ -241,7 +241,7 @@ internal static class ApplicationParts
             new SkipGuard(parts.System, parts.IsMember ? parts.Programs : null, parts.Plan.JoinsByAddress),
             (source, entity) => new EntityEventDecoder(parts.Entities, source, entity)));
 
-        public ProjectionAdmins ProjectionAdmins => parts.Once(host => new ProjectionAdmins(host, new Rebuilds(
+        public ProjectionAdmins ProjectionAdmins => parts.Once(host => new ProjectionAdmins(host, new RebuildPolicy(
             [.. parts.Plan.Features.OfType<IDeclaresProjection>()],
             (source, earlier) => MoveTraces.FindCopiedAsync(parts.Journals.DataOf(source.Plugin), source, earlier))));
 

@@ -24,11 +24,11 @@ public sealed class ProjectionAdmin
     private readonly TypedGroup<ControlRequest, ControlReply> _control;
     private readonly TimeProvider _time;
     private readonly ProjectionRoster? _roster;
-    private readonly Rebuilds _rebuilds;
+    private readonly RebuildPolicy _rebuilds;
 
-    internal ProjectionAdmin(IReplicatedGroup control, TimeProvider time, ProjectionRoster? roster = null, Rebuilds? rebuilds = null)
+    internal ProjectionAdmin(IReplicatedGroup control, TimeProvider time, ProjectionRoster? roster = null, RebuildPolicy? rebuilds = null)
     {
-        _rebuilds = rebuilds ?? Rebuilds.WithoutProgram;
+        _rebuilds = rebuilds ?? RebuildPolicy.WithoutProgram;
         _control = new(control);
         _time = time;
         _roster = roster;

@@ -3,7 +3,7 @@ using Actors.Replication;
 namespace Actors.Hosting.Projections;
 
 /// <summary>Makes the <see cref="ProjectionAdmin"/> of a node, which knows the projections of this program.</summary>
-internal sealed class ProjectionAdmins(IHostedNode host, Rebuilds rebuilds)
+internal sealed class ProjectionAdmins(IHostedNode host, RebuildPolicy rebuilds)
 {
     /// <inheritdoc cref="IHostedNode.Projections"/>
     public ProjectionRoster? Roster => host.Projections;

@@ -6,9 +6,9 @@ namespace Actors.Hosting.Projections;
 /// <summary>Chooses the order for a rebuild. It refuses one that would send messages again, or lose events, without being told to.</summary>
 /// <param name="declared">The projections of this node's program.</param>
 /// <param name="findCopied">See <see cref="Persistence.Moves.MoveTraces.FindCopiedAsync"/>.</param>
-internal sealed class Rebuilds(List<IDeclaresProjection> declared, Func<Source, string, Task<long[]?>> findCopied)
+internal sealed class RebuildPolicy(List<IDeclaresProjection> declared, Func<Source, string, Task<long[]?>> findCopied)
 {
-    public static Rebuilds WithoutProgram { get; } = new([], (_, _) => Task.FromResult<long[]?>(null));
+    public static RebuildPolicy WithoutProgram { get; } = new([], (_, _) => Task.FromResult<long[]?>(null));
 
     public async Task<ControlRequest> PlainAsync(string name, ProjectionRecord record)
     {

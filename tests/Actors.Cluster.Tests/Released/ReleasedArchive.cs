@@ -27,6 +27,9 @@ internal static class ReleasedArchive
     /// <summary>The archive with an effect that an actor has claimed, names from a base type, and remembered entities.</summary>
     public const string Desk = $"desk-{ReleasedCommit.Seventh}.tar.gz";
 
+    /// <summary>The archive with indexes, open transactions and an open erasure.</summary>
+    public const string Eighth = "data-0.6.0.tar.gz";
+
     public const string Folder = "tests/Actors.Cluster.Tests/Released";
 
     /// <summary>Unpacks an archive and returns its one folder.</summary>

@@ -38,7 +38,11 @@ public static class ContractFile
     {
         var kept = Read(path);
         if ((Contract.WhyMisread(own, kept) ?? names.WhyOrphaned(kept)) is { } refusal)
-            throw new InvalidOperationException($"a cluster with the contracts of {path} would refuse this release: {refusal}");
+        {
+            throw new InvalidOperationException(
+                $"a cluster with the contracts of {path} would refuse this release (delete that file if none has them): {refusal}");
+        }
+
         var dropped = kept.Where(each => each.Group is null && !each.Name.Contains('#')).Select(each => each.Name)
             .Except(own.Select(contract => contract.Name));
         if (dropped.FirstOrDefault() is { } name)

@@ -18,6 +18,6 @@ internal static class PurgeCommand
             await terminal.Text.WriteLineAsync($"not purged: {line}");
         return purge.Remains.Count == 0
             ? ExitCode.Ok
-            : throw new CommandException(ExitCode.Negative, "copies of erased data may be left: remove them, and purge again");
+            : throw new CommandException(ExitCode.Negative, "copies of erased data may be left: purge again when they are gone");
     }, hasGroup: false, timeoutSeconds: ClusterAdmin.CopyLimit.TotalSeconds + 60);
 }

@@ -102,6 +102,20 @@ public sealed class ConfirmedPurgeTests : ErasureTest
         Assert.False(IsInFiles(marker));
     }
 
+    [Theory]
+    [InlineData("event", 0)]
+    [InlineData("token", 1)]
+    public async Task Behind_thousands_of_tokens_it_names_only_a_reply_to_an_entity(string path, int remains)
+    {
+        var node = await Cluster.StartNodeAsync(Declare);
+        var office = node.Get<Entities<PostOffice>>()["far"];
+        await Parallel.ForAsync(0, JournalMachine.MaxSteps + 10, async (number, _) => await office.Ask(new Stamp(""), token: $"{number}"));
+        await ResidentAt(node).Ask(new Relocate(NewMarker(), path));
+        await ResidentAt(node).Ask(new ForgetResident());
+
+        Assert.Equal(remains, (await AdminOf(node).PurgeAsync()).Remains.Count);
+    }
+
     [Fact]
     public async Task A_node_without_a_group_confirms_when_it_has_purged_by_itself()
     {

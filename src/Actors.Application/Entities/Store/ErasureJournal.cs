@@ -70,12 +70,22 @@ internal sealed class ErasureJournal(JournalClient journal)
             Open: answer.Remaining > 0 ? OpenErasure.Read(ref answer) : null);
     }
 
-    /// <inheritdoc cref="Receipts.HasAnswersToEntities"/>
+    /// <summary>True when the answer to another entity from before that time is left.</summary>
     public async Task<bool> HasAnswersToEntitiesAsync(long before)
     {
-        var query = Query(ErasureStep.HasAnswersToEntities);
-        query.Int64(before);
-        return await journal.QueryAsync(query).ConfigureAwait(false) is { Span: [1] };
+        var after = ReadOnlyMemory<byte>.Empty;
+        do
+        {
+            var query = Query(ErasureStep.HasAnswersToEntities);
+            query.Int64(before);
+            query.Block(after.Span);
+            var answer = new ByteReader(await journal.QueryAsync(query).ConfigureAwait(false));
+            if (answer.Bool())
+                return true;
+            after = answer.Block();
+        }
+        while (!after.IsEmpty);
+        return false;
     }
 
     public Task NoteListedAsync(ListedErasure[] erasures)

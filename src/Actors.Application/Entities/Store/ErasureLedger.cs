@@ -125,7 +125,9 @@ internal static class ErasureLedger
                 ReadOfEntity(state, reader.Block().Span, answer);
                 break;
             case ErasureStep.HasAnswersToEntities:
-                answer.Bool(new Receipts(state).HasAnswersToEntities(state, before: reader.Int64()));
+                var next = new Receipts(state).SearchAnswersToEntities(state, before: reader.Int64(), after: reader.Block().ToArray());
+                answer.Bool(next is null);
+                answer.Block(next);
                 break;
             default:
                 throw new CommandRejectedException($"{step:D} {JournalMachine.UnknownQuery}");

@@ -120,12 +120,17 @@ internal sealed class Receipts
     /// <summary>True when the group has ever had an erasure.</summary>
     public bool HasSeenErasure => _erasedUpTo > 0;
 
-    /// <summary>True when the answer to another entity from before that time may be left.</summary>
-    public bool HasAnswersToEntities(IStateReader state, long before)
+    /// <summary>Looks through some receipts for an answer to another entity from before that time.</summary>
+    /// <param name="after">What the step before has returned; empty at first.</param>
+    /// <returns>Where to continue, or empty at the end. Null when it has found one.</returns>
+    public byte[]? SearchAnswersToEntities(IStateReader state, long before, byte[] after)
     {
-        var tokens = TokensBefore(state, before, after: []);
-        return tokens.Count == JournalMachine.MaxSteps || tokens.Select(age => age[AgeKey(0).Length..])
+        var tokens = TokensBefore(state, before, after);
+        var isFound = tokens.Select(age => age[AgeKey(0).Length..])
             .Any(key => !key.AsSpan().StartsWith(ErasingKey(receipt: [])) && IsAnswerToEntity(state.Get(key)));
+        if (isFound)
+            return null;
+        return tokens.Count == JournalMachine.MaxSteps ? tokens[^1] : [];
     }
 
     /// <summary>Removes expired receipts, which otherwise only commits do. It also erases those that may quote erased data.</summary>

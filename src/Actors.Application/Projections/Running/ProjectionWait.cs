@@ -69,7 +69,7 @@ internal static class ProjectionWait
         if ((await storedIn.WaitAsync(stop).ConfigureAwait(false)).Names[0] != journal.Names[0])
             throw NotRead(parts, "which is in another journal");
         if ((await parts.FindForeignAsync(journal, [id]).ConfigureAwait(false)).Contains(id))
-            throw NotRead(parts, "which is of another class");
+            throw NotRead(parts, $"which is of another class, or has another persistence id than '{id}'");
         var (group, client) = (journal.IndexOf(id), await journal.ReaderAsync(id).ConfigureAwait(false));
         var (slice, tag) = (IdSlice.Of(id, parts.Settings.Slices), parts.Source.TagName);
         if (tag.Length > 0 && await LacksTagAsync(client, id, tag, RequireTime).ConfigureAwait(false))

@@ -1,6 +1,7 @@
 using Actors.Hosting;
 using Actors.Membership;
 using Actors.Persistence.Import;
+using Actors.Persistence.Moves;
 using Actors.Replication;
 using Akka.Actor;
 using Akka.Configuration;
@@ -60,6 +61,7 @@ internal sealed class PersistenceGroups(
     {
         foreach (var id in Settings.Ids)
             _ = DataOf(id);
+        host.Node.Root?.Absences.IsStillNeededAsync = HasDefaultDataAsync;
     }
 
     /// <summary>The data of a journal or snapshot store, by the path of its settings.</summary>
@@ -69,10 +71,13 @@ internal sealed class PersistenceGroups(
         {
             if (_plugins.TryGetValue(id, out var data))
                 return data;
-            if (Settings.IsFixed(id))
+            var source = Settings.SourceOf(id);
+            if (Settings.IsFixed(id) && source is null)
                 return _plugins[id] = new PluginData(Own());
             ExpectGroupsOf(id);
-            _plugins[id] = data = new PluginData(JournalOf(PluginSettings.FirstGroup, id), Own, AwaitsRestore, Jobs.Stopping);
+            var first = Settings.IsFixed(id) ? Own() : JournalOf(PluginSettings.FirstGroup, id);
+            Func<JournalGroups, Task>? guard = source is null ? null : own => MoveGuard.CloseIfEmptyAsync(own, DataOf(source));
+            _plugins[id] = data = new PluginData(first, Own, guard, AwaitsRestore, Jobs.Stopping);
             Jobs.Start($"find the groups of {id}", _ => ReportAsync(id, data));
             return data;
         }
@@ -134,6 +139,9 @@ internal sealed class PersistenceGroups(
                     $"the journals '{first}' and '{known.First}' both need group '{name}': change the setting 'group' of one");
         }
     }
+
+    private async Task<bool> HasDefaultDataAsync(string group) =>
+        DefaultData is { } data && await MoveTraces.HasMovedToAsync(data, group).ConfigureAwait(false);
 
     // The groups start only when the first journal has answered. They must not look retired until then.
     private void ExpectGroupsOf(string id)

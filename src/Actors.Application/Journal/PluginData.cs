@@ -17,6 +17,7 @@ internal sealed class PluginData
 
     private readonly JournalGroups _first;
     private readonly Lazy<JournalGroups>? _own;
+    private readonly Func<JournalGroups, Task>? _guard;
     private volatile JournalGroups? _known;
 
     /// <summary>The data of an id that has the same groups in every journal.</summary>
@@ -24,10 +25,13 @@ internal sealed class PluginData
 
     /// <param name="first">The groups of the default plugins.</param>
     /// <param name="own">Starts the id's own groups on this node.</param>
+    /// <param name="guard">Gets those groups before their first use; usually null.</param>
     /// <param name="awaitsRestore">True while the cluster may wait for <c>actors.restore-from</c>.</param>
     /// <param name="end">Cancelled when the node stops.</param>
-    public PluginData(JournalGroups first, Func<JournalGroups> own, Func<bool> awaitsRestore, CancellationToken end)
+    public PluginData(
+        JournalGroups first, Func<JournalGroups> own, Func<JournalGroups, Task>? guard, Func<bool> awaitsRestore, CancellationToken end)
     {
+        _guard = guard;
         (_first, _own) = (first, new Lazy<JournalGroups>(own));
         Settled = SettleAsync(awaitsRestore, end);
     }
@@ -50,6 +54,8 @@ internal sealed class PluginData
         if (_known is { } known)
             return known;
         var layout = await _first.LayoutAsync().ConfigureAwait(false);
+        if (_guard is not null && layout is not { IsFounded: true, IsSeparate: false })
+            await _guard(_own!.Value).ConfigureAwait(false);
         if (layout.IsFounded)
             return _known ??= layout.IsSeparate ? _own!.Value : _first;
         if (await IsRestoredAsync(_own!.Value).ConfigureAwait(false))

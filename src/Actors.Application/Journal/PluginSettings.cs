@@ -47,6 +47,25 @@ internal sealed class PluginSettings(Config config)
                 $"{setting} = {group} is refused: write 1 to {MaxNameLength} of a-z, 0-9, '-', '_' and '.', beginning with a letter or "
                 + $"digit. 'leases' and '{ReservedGroups.Prefix}*' are taken");
 
+    /// <summary>True when a journal with that first group and enough groups has this one.</summary>
+    public static bool MayBeGroupOf(string first, string group) =>
+        Enumerable.Range(1, MaxGroups).Any(number => NameOf(first, number) == group);
+
+    /// <summary>The plugin id of the journal whose data this one takes over; usually null.</summary>
+    /// <exception cref="ConfigurationException">That is no other replicated journal.</exception>
+    public string? SourceOf(string id)
+    {
+        if (MovesFrom(id) is not { } source)
+            return null;
+        var journals = IdsOf(config, typeof(ReplicatedJournal).FullName);
+        var isCycle = Enumerable.Range(0, journals.Count).Aggregate((string?)source, (next, _) => MovesFrom(next)) is not null;
+        return journals.Contains(source) && !isCycle
+            ? source
+            : throw new ConfigurationException($"{id}.moves-from = {source} is refused: name an older replicated journal of this program");
+
+        string? MovesFrom(string? plugin) => plugin is not null && config.GetString($"{plugin}.moves-from") is [_, ..] from ? from : null;
+    }
+
     /// <summary>The names of the groups over which the persistence ids of <paramref name="group"/> are spread.</summary>
     /// <exception cref="ConfigurationException">The number is out of range, or two plugins have different ones.</exception>
     public IReadOnlyList<string> NamesOf(string group)
@@ -54,7 +73,7 @@ internal sealed class PluginSettings(Config config)
         var counts = NumberSettingsOf(group).Select(setting => (Setting: setting, Count: NumberOf(setting))).DistinctBy(pair => pair.Count);
         if (counts.ToList() is [var one, var other, ..])
             throw new ConfigurationException($"{one.Setting} and {other.Setting} must be equal, because both plugins use group '{group}'");
-        return [.. Enumerable.Range(1, NumberOf(NumberSettingOf(group))).Select(number => number == 1 ? group : $"{group}-{number}")];
+        return [.. Enumerable.Range(1, NumberOf(NumberSettingOf(group))).Select(number => NameOf(group, number))];
     }
 
     /// <summary>The path of the setting that says how many groups <paramref name="group"/> has.</summary>
@@ -103,6 +122,8 @@ internal sealed class PluginSettings(Config config)
     private static string? NameOf(string id) => id.StartsWith(Journals, StringComparison.Ordinal) ? id[Journals.Length..]
         : id.StartsWith(SnapshotStores, StringComparison.Ordinal) ? id[SnapshotStores.Length..]
         : null;
+
+    private static string NameOf(string first, int number) => number == 1 ? first : $"{first}-{number}";
 
     private static bool IsValid(string group) => Name.IsValid(group) && group.Length <= MaxNameLength;
 

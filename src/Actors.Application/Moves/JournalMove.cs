@@ -16,39 +16,38 @@ public static class JournalMove
     /// <summary>A slice may report a lag of zero for so long after its last read.</summary>
     private static readonly TimeSpan LagDelay = TimeSpan.FromSeconds(7);
 
-    private static readonly TimeSpan LevelPoll = TimeSpan.FromMilliseconds(100);
-
     /// <summary>Copies the events and snapshots that the target lacks, while the application runs. The target serves nobody yet.</summary>
     /// <remarks>It also opens a source that a broken <see cref="CompleteAsync"/> has left closed.</remarks>
     /// <param name="system">The actor system of a node with both plugins.</param>
-    /// <param name="from">The plugin id of the source, such as <c>akka.persistence.journal.replicated</c>.</param>
-    /// <param name="to">The plugin id of the target.</param>
+    /// <param name="to">The plugin id of the target. Its <see cref="ReplicatedJournalOptions.MovesFrom"/> names the source.</param>
     /// <param name="cancellation">Stops the call.</param>
     /// <exception cref="InvalidOperationException">The move is refused. The message says what helps.</exception>
     /// <exception cref="Replication.Operations.OperationFailedException">A group fails, or a later call has taken over.</exception>
-    public static async Task PrepareAsync(ActorSystem system, string from, string to, CancellationToken cancellation = default)
+    public static async Task PrepareAsync(ActorSystem system, string to, CancellationToken cancellation = default)
     {
-        var run = await CreateRunAsync(PartsOf(system), from, to).ConfigureAwait(false);
+        var run = await CreateRunAsync(PartsOf(system), SourceOf(system, to), to).ConfigureAwait(false);
         await run.PrepareAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Prepares, closes the source, copies the rest, opens the target, and deletes the data of the source.</summary>
     /// <remarks>After a failure the source is open again, unless the target has all data. Another call then finishes the move.</remarks>
     /// <inheritdoc cref="PrepareAsync"/>
-    public static async Task CompleteAsync(ActorSystem system, string from, string to, CancellationToken cancellation = default)
+    public static async Task CompleteAsync(ActorSystem system, string to, CancellationToken cancellation = default)
     {
+        var from = SourceOf(system, to);
         var run = await CreateRunAsync(PartsOf(system), from, to).ConfigureAwait(false);
         await run.CompleteAsync(from, stop => AwaitSendersAsync(PartsOf(system), from, stop), cancellation).ConfigureAwait(false);
     }
 
     private static HostParts PartsOf(ActorSystem system) => HostParts.Of(system ?? throw new ArgumentNullException(nameof(system)));
 
+    private static string SourceOf(ActorSystem system, string to) =>
+        new PluginSettings(PartsOf(system).System.Settings.Config).SourceOf(to) ?? throw new InvalidOperationException(
+            $"'{to}' is not the target of a move: pass the plugin id of a replicated journal that has MovesFrom");
+
     private static async Task<MoveRun> CreateRunAsync(HostParts parts, string from, string to)
     {
         var config = parts.System.Settings.Config;
-        var journals = PluginSettings.IdsOf(config, typeof(ReplicatedJournal).FullName);
-        if (new[] { from, to }.Except(journals).ToList() is [var other, ..])
-            throw new InvalidOperationException($"'{other}' is no replicated journal: check the plugin id, or use {nameof(JournalCopy)}");
         if (AdaptedTypes(from).Except(AdaptedTypes(to)).FirstOrDefault() is { } type)
             throw new InvalidOperationException($"{to} has no event adapter for {type}: give it those of {from}");
 
@@ -65,20 +64,8 @@ public static class JournalMove
     private static async Task<JournalGroups> GroupsAsync(PluginData plugin)
     {
         await plugin.WriterAsync(id: "").ConfigureAwait(false);     // it stores the number of groups
-        await Task.WhenAll(plugin.Known!.Unchecked.Select(RequireLevelAsync)).ConfigureAwait(false);
+        await Task.WhenAll(plugin.Known!.Unchecked.Select(MovingGroup.RequireLevelAsync)).ConfigureAwait(false);
         return plugin.Known;
-    }
-
-    // A new group begins below the level of its nodes.
-    private static async Task RequireLevelAsync(JournalClient group)
-    {
-        var start = group.Time.GetTimestamp();
-        while (!await group.Indexes.HasLevelAsync().ConfigureAwait(false))
-        {
-            if (group.Time.GetElapsedTime(start) > group.Patience)
-                throw new InvalidOperationException($"a move needs level 10 of group '{group.Group.Id}': finish the upgrade of its nodes");
-            await Task.Delay(LevelPoll, group.Time).ConfigureAwait(false);
-        }
     }
 
     /// <summary>In the target, all copied events count as having sent their messages.</summary>

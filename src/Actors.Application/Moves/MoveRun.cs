@@ -18,8 +18,8 @@ internal sealed class MoveRun(JournalGroups source, JournalGroups target, long r
     /// <exception cref="InvalidOperationException">These journals cannot take part.</exception>
     public static async Task<MoveRun> CreateAsync(JournalGroups source, JournalGroups target)
     {
-        var from = await StatusAsync(source).ConfigureAwait(false);
-        var to = await StatusAsync(target).ConfigureAwait(false);
+        var from = await MovingGroup.StatusAsync(source).ConfigureAwait(false);
+        var to = await MovingGroup.StatusAsync(target).ConfigureAwait(false);
         var first = from[0].State;
         if (first.Phase is MovePhase.Moved && first.Partner == target.Names[0])
             return new MoveRun(source, target, first.Run) { IsDecided = true };
@@ -33,7 +33,7 @@ internal sealed class MoveRun(JournalGroups source, JournalGroups target, long r
                 $"'{source.Names[0]}' has gone back in time, or has begun another move, since its last copy: move to a new plugin id");
         }
 
-        return new MoveRun(source, target, from.Concat(to).Max(each => each.State.Run) + 1);
+        return new MoveRun(source, target, Math.Max(MoveGuard.Run, from.Concat(to).Max(each => each.State.Run)) + 1);
     }
 
     public async Task PrepareAsync(CancellationToken cancellation)
@@ -73,8 +73,6 @@ internal sealed class MoveRun(JournalGroups source, JournalGroups target, long r
 
     private static List<MovingGroup> GroupsOf(JournalGroups journal, MoveState first) =>
         [.. journal.Unchecked.Select(group => new MovingGroup(group, first))];
-
-    private static Task<MoveStatus[]> StatusAsync(JournalGroups journal) => Task.WhenAll(journal.Unchecked.Select(MovingGroup.StatusAsync));
 
     private static async Task SetAsync(List<MovingGroup> groups, MovePhase phase)
     {
@@ -122,7 +120,7 @@ internal sealed class MoveRun(JournalGroups source, JournalGroups target, long r
         await Task.WhenAll(_sources.Select(group => rows.RunAsync(group, cancellation))).ConfigureAwait(false);
 
         // The receipts of calls stay behind, so the target must not run such a call again. A wrong clock must not bar new ones for long.
-        var latestCall = (await StatusAsync(source).ConfigureAwait(false)).Max(each => each.LatestCall);
+        var latestCall = (await MovingGroup.StatusAsync(source).ConfigureAwait(false)).Max(each => each.LatestCall);
         var floor = Math.Min(latestCall + 1, source.Unchecked[0].Time.GetUtcNow().ToUnixTimeMilliseconds() + Receipts.CallRetentionMs);
         await Task.WhenAll(target.Unchecked.Select(group => new ErasureJournal(group).ReleaseReceiptsAsync(floor, asksBefore: 0)))
             .ConfigureAwait(false);

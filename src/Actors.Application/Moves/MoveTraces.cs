@@ -34,13 +34,22 @@ internal static class MoveTraces
         }
     }
 
+    /// <summary>True when a journal has moved to this group or its siblings. So the program still needs it, as after a rollback.</summary>
+    public static async Task<bool> HasMovedToAsync(PluginData data, string group)
+    {
+        if (await data.FindAsync().ConfigureAwait(false) is not { } journal)
+            return false;
+        var state = (await MovingGroup.StatusAsync(journal.Unchecked[0]).ConfigureAwait(false)).State;
+        return state.Phase is MovePhase.Moved && PluginSettings.MayBeGroupOf(state.Partner, group);
+    }
+
     /// <summary>For each group, the last place of the events that a move has copied from a projection's earlier source.</summary>
     /// <returns>Null unless the journal's last move has made <paramref name="source"/> of that one.</returns>
     public static async Task<long[]?> FindCopiedAsync(PluginData data, Source source, string earlierSource)
     {
         if (await data.FindAsync().ConfigureAwait(false) is not { } journal)
             return null;
-        var all = await Task.WhenAll(journal.Unchecked.Select(MovingGroup.StatusAsync)).ConfigureAwait(false);
+        var all = await MovingGroup.StatusAsync(journal).ConfigureAwait(false);
         var origins = all.Select(each => each.State.Origin).OfType<MoveOrigin>().ToList();
         var isCopy = origins.Count == journal.Count && source.In(origins[0].Plugin).ToString() == earlierSource;
         return isCopy ? [.. origins.Select(origin => origin.CopiedUpTo)] : null;

@@ -1,4 +1,6 @@
 using Actors.Persistence.EntityStore;
+using Actors.Replication;
+using Actors.Replication.Operations;
 using Actors.Wire;
 
 namespace Actors.Persistence.Moves;
@@ -11,7 +13,23 @@ internal sealed record MoveStatus(MoveState State, long Ids, long LatestCall);
 /// <param name="first">What <see cref="MoveStep.Begin"/> stores.</param>
 internal sealed class MovingGroup(JournalClient journal, MoveState first)
 {
+    private static readonly TimeSpan LevelPoll = TimeSpan.FromMilliseconds(100);
+
     public JournalClient Journal => journal;
+
+    // A new group begins below the level of its nodes.
+    public static async Task RequireLevelAsync(JournalClient group)
+    {
+        var start = group.Time.GetTimestamp();
+        while (!await group.Indexes.HasLevelAsync().ConfigureAwait(false))
+        {
+            if (group.Time.GetElapsedTime(start) > group.Patience)
+                throw new OperationFailedException(Outcome.Unavailable, $"a move needs level 10 of '{group.Group.Id}': end the roll-out");
+            await Task.Delay(LevelPoll, group.Time).ConfigureAwait(false);
+        }
+    }
+
+    public static Task<MoveStatus[]> StatusAsync(JournalGroups journal) => Task.WhenAll(journal.Unchecked.Select(StatusAsync));
 
     public static async Task<MoveStatus> StatusAsync(JournalClient journal)
     {

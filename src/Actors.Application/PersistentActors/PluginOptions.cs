@@ -27,6 +27,9 @@ public sealed class ReplicatedJournalOptions(bool isDefaultPlugin = true, string
     /// <summary>Over how many groups the persistence ids are spread: 1, the default, to 64. The first write fixes it.</summary>
     public int? Groups { get; set; }
 
+    /// <summary>The plugin id of the source of a <see cref="JournalMove"/>. This journal serves nobody until it has that data.</summary>
+    public string? MovesFrom { get; set; }
+
     /// <summary>How long a request may wait for its group. Default 30 s. Akka's own limits follow it.</summary>
     public TimeSpan? Timeout { get; set; }
 
@@ -43,7 +46,7 @@ public sealed class ReplicatedJournalOptions(bool isDefaultPlugin = true, string
     protected override StringBuilder Build(StringBuilder sb)
     {
         sb.Set("group", Group?.ToHocon()).Set("groups", Groups?.ToHocon()).SetTimeout(PluginId, Timeout)
-            .Set("keep-deleted-events", KeepDeletedEvents)
+            .Set("keep-deleted-events", KeepDeletedEvents).Set("moves-from", MovesFrom?.ToHocon())
             .Set("recovery-event-timeout", Timeout + TimeSpan.FromSeconds(30));
         return base.Build(sb)
             .Set($"{QueryPluginId}.class", $"\"{typeof(ReplicatedReadJournalProvider).FullName}, Actors.Application\"")

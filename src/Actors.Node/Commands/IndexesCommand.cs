@@ -29,7 +29,7 @@ internal static class IndexesCommand
     private static string NameQuery(ClientContext context, Argument<string> name) =>
         $"name={Uri.EscapeDataString(context.Parsed.GetValue(name)!)}";
 
-    private static IEnumerable<string> LinesOf(IReadOnlyList<IndexDocument> indexes) => indexes is [] ? ["there are no indexes"] :
+    private static IEnumerable<string> LinesOf(IReadOnlyList<IndexDocument> indexes) => indexes is [] ? ["this journal has no indexes"] :
     [
         .. TextTable.Lines([["index", "entity", "key", "state", "rows", "stale", "failed", "left out"], .. indexes.Select(RowOf)]),
         .. from index in indexes from finding in index.Findings select EscapedText.Escape($"{index.Name}: {LineOf(finding)}"),

@@ -59,9 +59,9 @@ public sealed class MoveManualTests : IAsyncLifetime
         await Eventually.TrueAsync("the effect runs", () => !_mailbox.Effects.IsEmpty);
         var system = App.System;
         var journal = new ReplicatedJournalOptions(isDefaultPlugin: false, "large");
-        await JournalMove.PrepareAsync(system, JournalPlugins.Replicated.Journal, journal.PluginId);
+        await JournalMove.PrepareAsync(system, journal.PluginId);
         await Customers["c0"].Ask(new ForgetCustomer());
-        await JournalMove.CompleteAsync(system, JournalPlugins.Replicated.Journal, journal.PluginId);
+        await JournalMove.CompleteAsync(system, journal.PluginId);
         var mailed = _mailbox.Lines.Distinct().Order().ToList();
         _mailbox.Lines.Clear();
 
@@ -136,7 +136,11 @@ public sealed class MoveManualTests : IAsyncLifetime
         var source = Source.All;
         if (hasMoved is { } isDefault)
         {
-            var journal = new ReplicatedJournalOptions(isDefaultPlugin: isDefault, "large") { Groups = 4 };
+            var journal = new ReplicatedJournalOptions(isDefaultPlugin: isDefault, "large")
+            {
+                Groups = 4,
+                MovesFrom = JournalPlugins.Replicated.Journal,
+            };
             var snapshots = new ReplicatedSnapshotOptions(isDefaultPlugin: isDefault, "large");
             actors.ConfigureAkka(akka => akka.WithJournalAndSnapshot(journal, snapshots));
             source = isDefault ? Source.All.In(journal.PluginId) : source;

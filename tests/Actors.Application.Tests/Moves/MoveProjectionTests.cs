@@ -76,6 +76,7 @@ public sealed class MoveProjectionTests : MoveTest
         await StartAsync(groups: 1, hasMoved: true, actors => actors.AddProjection<T>(Name, Source.All.In(To), settings));
         await Task.WhenAll(Books.Select(id => RunAsync($"record new-{id}", id)));
         await UntilAsync(slice => slice.Error.Contains(To));
+        Assert.StartsWith($"stopped: {Name}", (await MixedCluster.HealthAsync(App, "projections")).Description);
     }
 
     private Task UntilAsync(Predicate<SliceStatus> holds) => Eventually.TrueAsync("the node offers the projection", async () =>

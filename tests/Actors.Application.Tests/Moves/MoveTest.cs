@@ -19,15 +19,16 @@ public abstract class MoveTest : DealTest
         await StartAsync(groups, actors =>
         {
             actors.ConfigureAkka(akka => akka.WithJournalAndSnapshot(
-                new ReplicatedJournalOptions(hasMoved, "large") { Groups = 4 }, new ReplicatedSnapshotOptions(hasMoved, "large")));
+                new ReplicatedJournalOptions(hasMoved, "large") { Groups = 4, MovesFrom = From },
+                new ReplicatedSnapshotOptions(hasMoved, "large")));
             more?.Invoke(actors);
         });
         await HostParts.Of(App.System).Journals.DataOf(To).FindAsync();
     }
 
-    private protected Task PrepareAsync() => JournalMove.PrepareAsync(App.System, From, To);
+    private protected Task PrepareAsync() => JournalMove.PrepareAsync(App.System, To);
 
-    private protected Task CompleteAsync() => JournalMove.CompleteAsync(App.System, From, To);
+    private protected Task CompleteAsync() => JournalMove.CompleteAsync(App.System, To);
 
     /// <summary>Copies all, the rows of entities too, and then fails.</summary>
     private protected async Task BreakOffAsync()

@@ -128,10 +128,10 @@ public sealed class MoveTests : MoveTest
     {
         await StartAsync(groups: 1, hasMoved: false);
         await RunAsync("record a");
-        await PrepareAsync();
         await RequireHealthAsync(HealthStatus.Healthy, "");
 
         await StartAsync(groups: 1, hasMoved: true);
+        await Assert.ThrowsAsync<OperationFailedException>(() => Target.Unchecked[0].Entities.ReadStartAsync("book-ann"));
         await RequireHealthAsync(HealthStatus.Unhealthy, "the journal is an incomplete copy of 'persistence'");
         await StartAsync(groups: 1, hasMoved: false);
         await CompleteAsync();
@@ -189,8 +189,8 @@ public sealed class MoveTests : MoveTest
     }
 
     [Theory]
-    [InlineData("inmem", "", "'akka.persistence.journal.inmem' is no replicated journal")]
-    [InlineData("replicated", "", "both use group 'persistence'")]
+    [InlineData("inmem", "", "'akka.persistence.journal.inmem' is not the target of a move")]
+    [InlineData("same", "", "both use group 'persistence'")]
     [InlineData("large", "", "'persistence.large' has data of its own")]
     [InlineData("large", "Actors.Application.Tests.Durable.Errand, Actors.Application.Tests", "has no event adapter for")]
     public async Task A_target_that_cannot_take_the_data_is_refused(string target, string adapted, string refusal)
@@ -199,24 +199,39 @@ public sealed class MoveTests : MoveTest
             {{From}}.event-adapters.same = "{{typeof(SameEvent).AssemblyQualifiedName}}"
             {{From}}.event-adapter-bindings { "{{adapted}}" = same }
             """;
-        await StartAsync(groups: 1, hasMoved: false, actors => actors.ConfigureAkka(akka => akka.AddHocon(hocon, HoconAddMode.Prepend)));
+        var same = new ReplicatedJournalOptions(isDefaultPlugin: false, "same") { Group = Group, MovesFrom = From };
+        await StartAsync(groups: 1, hasMoved: false, actors =>
+            actors.ConfigureAkka(akka => akka.WithJournal(same).AddHocon(hocon, HoconAddMode.Prepend)));
         await (await Hosting.HostParts.Of(App.System).Journals.DataOf(To).WriterAsync("own")).SkipAsync("own", 1);
 
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => JournalMove.CompleteAsync(App.System, From, $"akka.persistence.journal.{target}"));
+            () => JournalMove.CompleteAsync(App.System, $"akka.persistence.journal.{target}"));
 
         Assert.Contains(refusal, failure.Message);
+    }
+
+    [Theory]
+    [InlineData("akka.persistence.journal.inmem")]
+    [InlineData("akka.persistence.journal.other")]
+    public async Task A_source_that_is_no_older_replicated_journal_stops_the_start(string source)
+    {
+        var other = new ReplicatedJournalOptions(isDefaultPlugin: false, "other") { MovesFrom = source };
+
+        var failure = await Record.ExceptionAsync(
+            () => StartAsync(groups: 1, hasMoved: false, actors => actors.ConfigureAkka(akka => akka.WithJournal(other))));
+
+        Assert.Contains($"moves-from = {source} is refused", failure?.Message);
     }
 
     [Fact]
     public async Task A_source_that_has_begun_a_move_to_another_target_is_refused()
     {
         const string Other = "akka.persistence.journal.other";
-        await StartAsync(groups: 1, hasMoved: false, actors =>
-            actors.ConfigureAkka(akka => akka.WithJournal(new ReplicatedJournalOptions(isDefaultPlugin: false, "other"))));
+        var other = new ReplicatedJournalOptions(isDefaultPlugin: false, "other") { MovesFrom = From };
+        await StartAsync(groups: 1, hasMoved: false, actors => actors.ConfigureAkka(akka => akka.WithJournal(other)));
         await RunAsync("record a");
         await PrepareAsync();
-        await JournalMove.PrepareAsync(App.System, From, Other);
+        await JournalMove.PrepareAsync(App.System, Other);
 
         Assert.Contains("has begun another move", (await Assert.ThrowsAsync<InvalidOperationException>(CompleteAsync)).Message);
         Assert.Equal(["a", "b"], await RunAsync("record b"));

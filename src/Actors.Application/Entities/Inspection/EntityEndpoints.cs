@@ -92,7 +92,7 @@ internal static class EntityEndpoints
     {
         var type = query.Required("type", "the name of the entities, as in AddEntity");
         var view = FindView(request) ?? throw NotFound(
-            $"this node has no Entity<TState> in the journal '{request.GroupName}': ask another node, or use 'actors journal'");
+            $"this node has no Entity<TState> in the journal '{request.GroupName}': name another journal or node, or use 'actors journal'");
         return view.Types.Contains(type)
             ? (view, type)
             : throw NotFound($"this node has no Entity<TState> with the name '{type}': there are {string.Join(", ", view.Types)}");

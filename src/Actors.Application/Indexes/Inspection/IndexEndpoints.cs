@@ -174,7 +174,8 @@ internal static class IndexEndpoints
         request.Get<IndexAdmin>() is { Groups.Names: [var first, ..] } admin && first == request.GroupName ? admin : null;
 
     private static IndexAdmin AdminOf(ApiRequest request) =>
-        FindAdmin(request) ?? throw NotFound($"this node has no Entity<TState> in the journal '{request.GroupName}': ask another node");
+        FindAdmin(request)
+            ?? throw NotFound($"this node has no Entity<TState> in the journal '{request.GroupName}': name another journal or node");
 
     private static (IndexAdmin Admin, HostedIndex Index) IndexOf(ApiRequest request, Query query)
     {

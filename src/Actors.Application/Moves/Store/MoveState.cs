@@ -26,6 +26,7 @@ internal enum MovePhase : byte
 internal sealed record MoveState(MovePhase Phase, long Run, string Partner)
 {
     public const string Fenced = "another call of JournalMove has begun meanwhile: make one at a time";
+    public const string HasMoved = "the journal has moved to";
 
     private static readonly byte[] Key = EntitySpace.SharedKey(EntityRow.Move);
 
@@ -44,9 +45,9 @@ internal sealed record MoveState(MovePhase Phase, long Run, string Partner)
 
     public string Refusal => Phase switch
     {
-        MovePhase.Filling => $"the journal is an incomplete copy of '{Partner}': use that one until JournalMove.CompleteAsync has ended",
+        MovePhase.Filling => $"the journal is an incomplete copy of '{Partner}': call JournalMove.CompleteAsync, or use that one",
         MovePhase.Closed => $"the journal is closed for its move to '{Partner}': if that has broken off, call JournalMove again",
-        _ => $"the journal has moved to '{Partner}': use the plugins of that journal",
+        _ => $"{HasMoved} '{Partner}': use the plugins of that one, and call JournalMove.CompleteAsync again if it has not ended",
     };
 
     public static MoveState In(IStateReader state) => Decode(state.Get(Key));

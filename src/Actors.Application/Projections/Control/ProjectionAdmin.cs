@@ -18,6 +18,7 @@ namespace Actors.Hosting.Projections;
 public sealed class ProjectionAdmin
 {
     internal const string MissedEvents = "it has missed events that were deleted before it read them";
+    internal const string OtherShape = "its offsets are for";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
@@ -182,7 +183,7 @@ public sealed class ProjectionAdmin
         var (state, error) = record.TaskOf(slice) switch
         {
             _ when slice.Node.Length == 0 => (ProjectionState.Waiting, record.Workers is [.., var other]
-                ? $"its offsets are for {record.Shape}, but {other.Node} has {other.Shape}: change that back, or rebuild it"
+                ? $"{OtherShape} {record.Shape}, but {other.Node} has {other.Shape}: change that back, or rebuild it"
                 : "no node with this projection is up"),
             ProjectionState.Running when slice is { StoppedBy: not null, Report.Error.Length: > 0 } =>
                 (ProjectionState.Stopped, slice.Report.Error),

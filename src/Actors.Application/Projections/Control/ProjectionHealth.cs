@@ -1,3 +1,4 @@
+using Actors.Persistence.Moves;
 using Actors.Replication.Operations;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -20,9 +21,18 @@ internal static class ProjectionHealth
             return HealthCheckResult.Degraded($"the group '{ProjectionControl.Group}' does not answer");
         }
 
-        var stopped = all.Where(projection => projection.Slices.Any(slice => slice.State is ProjectionState.Stopped)).ToList();
+        var stopped = all.Where(projection => projection.Slices.Any(StandsStill)).ToList();
         return stopped.Count == 0
             ? HealthCheckResult.Healthy()
             : HealthCheckResult.Degraded($"stopped: {string.Join(", ", stopped.Select(each => each.Name))}; 'actors projections' says why");
     }
+
+    /// <summary>True when only an operator or a new release helps.</summary>
+    private static bool StandsStill(SliceStatus slice) => slice.State switch
+    {
+        ProjectionState.Stopped => true,
+        ProjectionState.Waiting => slice.Error.Contains(ProjectionAdmin.OtherShape, StringComparison.Ordinal),
+        ProjectionState.Retrying => slice.Error.Contains(MoveState.HasMoved, StringComparison.Ordinal),
+        _ => false,
+    };
 }

@@ -3,7 +3,7 @@ using Actors.Replication.Operations;
 
 namespace Actors.Hosting.Projections;
 
-/// <summary>Chooses the order for a rebuild. It refuses one that would send messages again, or lose events, without being told to.</summary>
+/// <summary>Chooses the order for a rebuild. It refuses one that would lose events, or send messages again by surprise.</summary>
 /// <param name="declared">The projections of this node's program.</param>
 /// <param name="findCopied">See <see cref="Persistence.Moves.MoveTraces.FindCopiedAsync"/>.</param>
 internal sealed class RebuildPolicy(List<IDeclaresProjection> declared, Func<Source, string, Task<long[]?>> findCopied)
@@ -34,7 +34,10 @@ internal sealed class RebuildPolicy(List<IDeclaresProjection> declared, Func<Sou
     {
         var own = Find(name);
         var source = own?.Source.ToString() ?? record.Workers.LastOrDefault()?.Shape.Source ?? record.Shape.Source;
-        if (Source.PluginIn(source) == Source.PluginIn(record.Shape.Source))
+        var isSameJournal = Source.PluginIn(source) == Source.PluginIn(record.Shape.Source);
+        if (isSameJournal && record is { LeavesOutMessages: true, IsStateMachine: false })
+            throw GroupOperator.Refused($"projection '{name}' has already followed the move of its journal, and needs no rebuild");
+        if (isSameJournal)
             return new ControlRequest.RebuildWithoutMessages(name);
         if (own is { CanSend: false })
             throw GroupOperator.Refused($"projection '{name}' has no messages and effects to leave out: rebuild it without that option");

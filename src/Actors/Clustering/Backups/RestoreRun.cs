@@ -316,7 +316,7 @@ internal sealed class RestoreRun(
             record = await RestoreBoundariesAsync(record).ConfigureAwait(false);
             await FillAsync(record.Id).ConfigureAwait(false);
             await Task.WhenAll(_erasures.Select(each => each.Key.RepeatErasuresAsync(record.Id, each.Value))).ConfigureAwait(false);
-            if (_erasures.Values.Sum(each => each.Count) is > 0 and var erased)
+            if (_erasures.Values.SelectMany(all => all).DistinctBy(each => each.Id).Count() is > 0 and var erased)
                 _warnings.Add($"the restore has repeated later erasures, of {erased} entities");
         }
 

@@ -18,6 +18,9 @@ internal sealed class AbsenceReporter(
     private readonly ConcurrentDictionary<(string Name, bool IsKeyspace, int Generation), bool> _unstartable = [];
     private RootCopy? _complete;        // the program has everything in this copy
 
+    /// <summary>True for a group that has the program's data, although the program lacks it. Nobody can delete it then.</summary>
+    public Func<string, Task<bool>> IsStillNeededAsync { get; set; } = _ => Task.FromResult(false);
+
     /// <summary>Call it when the program has added its groups and keyspaces. A node that still starts reports nothing.</summary>
     public void Start(Jobs jobs) => jobs.Repeat("report the groups that the program lacks", Pause, _ => ReportAsync());
 
@@ -41,7 +44,9 @@ internal sealed class AbsenceReporter(
         List<RootRow> rows = [.. recorded.Values.Where(each => Has(each.Name, each.IsKeyspace)).Select(each => each.ToTombstone())];
         foreach (var set in lacked.Where(set => recorded.GetValueOrDefault((set.Name, set.IsKeyspace))?.Generation != set.Generation))
         {
-            if (!await IsInLegacyCatalogAsync(copy, set).ConfigureAwait(false) && BytesOf(set) is { } bytes)
+            if (!set.IsKeyspace && await IsStillNeededAsync(set.Name).ConfigureAwait(false))
+                Expect(set.Name);
+            else if (!await IsInLegacyCatalogAsync(copy, set).ConfigureAwait(false) && BytesOf(set) is { } bytes)
                 rows.Add(new Absence(set.Name, set.IsKeyspace, local.Card.WithoutDetails(), bytes, set.Generation).ToRow());
         }
 

@@ -243,7 +243,7 @@ internal static class ApplicationParts
 
         public ProjectionAdmins ProjectionAdmins => parts.Once(host => new ProjectionAdmins(host, new RebuildPolicy(
             [.. parts.Plan.Features.OfType<IDeclaresProjection>()],
-            (source, earlier) => MoveTraces.FindCopiedAsync(parts.Journals.DataOf(source.Plugin), source, earlier))));
+            plugin => MoveTraces.ReadOriginsAsync(parts.Journals.DataOf(plugin)))));
 
         public EntityProjectionWait EntityWaits => parts.Once(_ => new EntityProjectionWait(parts.Projections, parts.Entities));
     }

@@ -109,7 +109,8 @@ public sealed class ConfirmedPurgeTests : ErasureTest
     {
         var node = await Cluster.StartNodeAsync(Declare);
         var office = node.Get<Entities<PostOffice>>()["far"];
-        await Parallel.ForAsync(0, JournalMachine.MaxSteps + 10, async (number, _) => await office.Ask(new Stamp(""), token: $"{number}"));
+        foreach (var some in Enumerable.Range(0, JournalMachine.MaxSteps + 10).Chunk(100))
+            await Task.WhenAll(some.Select(number => office.Ask(new Stamp(""), token: $"{number}")));
         await ResidentAt(node).Ask(new Relocate(NewMarker(), path));
         await ResidentAt(node).Ask(new ForgetResident());
 

@@ -2,7 +2,6 @@ using Actors.Application.Tests.Durable;
 using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
-using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Typed;
 using Akka.Hosting;

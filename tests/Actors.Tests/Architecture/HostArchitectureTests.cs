@@ -42,10 +42,14 @@ public sealed partial class HostArchitectureTests
             "AkkaRepairs", "CodeChecks", "Entities/Store", "Failover", "Indexes", "Indexes/Store", "Journal", "Members", "NamedTypes",
             "PersistentActors", "Projections", "Topics", "Transactions", "Transactions/Store",
         ],
-        ["Projections"] = ["Entities", "Entities/Store", "Journal", "Members", "Node", "PersistentActors", "Transactions/Store"],
+        ["Projections"] =
+            ["Entities", "Entities/Store", "Journal", "Members", "Moves/Store", "Node", "PersistentActors", "Transactions/Store"],
         ["Effects"] = ["Entities", "Entities/Store", "Journal"],
         ["Erasing"] =
-            ["CodeChecks", "Entities", "Entities/Store", "Indexes", "Journal", "Members", "Projections", "Topics", "Transactions"],
+        [
+            "CodeChecks", "Entities", "Entities/Store", "Indexes", "Journal", "Members", "Moves/Store", "Projections", "Topics",
+            "Transactions",
+        ],
         ["Topics"] = ["Entities", "NamedTypes"],
         ["Contracts"] = ["CodeChecks", "Entities", "Indexes", "NamedTypes", "Topics"],
         ["Backups"] = ["Http"],

@@ -1,3 +1,4 @@
+using Actors.Persistence.Moves;
 using Actors.Persistence.Projections;
 using Actors.Replication.Operations;
 
@@ -5,10 +6,10 @@ namespace Actors.Hosting.Projections;
 
 /// <summary>Chooses the order for a rebuild. It refuses one that would lose events, or send messages again by surprise.</summary>
 /// <param name="declared">The projections of this node's program.</param>
-/// <param name="findCopied">See <see cref="Persistence.Moves.MoveTraces.FindCopiedAsync"/>.</param>
-internal sealed class RebuildPolicy(List<IDeclaresProjection> declared, Func<Source, string, Task<long[]?>> findCopied)
+/// <param name="originsOf">Gets a plugin id. See <see cref="MoveTraces.ReadOriginsAsync"/>.</param>
+internal sealed class RebuildPolicy(List<IDeclaresProjection> declared, Func<string, Task<List<MoveOrigin>>> originsOf)
 {
-    public static RebuildPolicy WithoutProgram { get; } = new([], (_, _) => Task.FromResult<long[]?>(null));
+    public static RebuildPolicy WithoutProgram { get; } = new([], _ => Task.FromResult<List<MoveOrigin>>([]));
 
     public async Task<ControlRequest> PlainAsync(string name, ProjectionRecord record)
     {
@@ -62,7 +63,10 @@ internal sealed class RebuildPolicy(List<IDeclaresProjection> declared, Func<Sou
     {
         if (own is null || own.Source.Plugin == Source.PluginIn(record.Shape.Source))
             return null;
-        var places = await findCopied(own.Source, record.Shape.Source).ConfigureAwait(false);
-        return places is null ? null : new(own.ProjectionName, new ProjectionShape(own.Source.ToString(), own.Settings.Slices), places);
+        var origins = await originsOf(own.Source.Plugin).ConfigureAwait(false);
+        if (origins is [] || own.Source.In(origins[0].Plugin).ToString() != record.Shape.Source)
+            return null;
+        var shape = new ProjectionShape(own.Source.ToString(), own.Settings.Slices);
+        return new ControlRequest.FollowMove(own.ProjectionName, shape, [.. origins.Select(origin => origin.CopiedUpTo)]);
     }
 }

@@ -1,5 +1,4 @@
 using Actors.Persistence.EntityStore;
-using Actors.Persistence.Projections;
 using Actors.Replication.Operations;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -43,16 +42,14 @@ internal static class MoveTraces
         return state.Phase is MovePhase.Moved && PluginSettings.MayBeGroupOf(state.Partner, group);
     }
 
-    /// <summary>For each group, the last place of the events that a move has copied from a projection's earlier source.</summary>
-    /// <returns>Null unless the journal's last move has made <paramref name="source"/> of that one.</returns>
-    public static async Task<long[]?> FindCopiedAsync(PluginData data, Source source, string earlierSource)
+    /// <summary>One for each group; empty unless a finished move has filled the journal.</summary>
+    public static async Task<List<MoveOrigin>> ReadOriginsAsync(PluginData data)
     {
         if (await data.FindAsync().ConfigureAwait(false) is not { } journal)
-            return null;
+            return [];
         var all = await MovingGroup.StatusAsync(journal).ConfigureAwait(false);
         var origins = all.Select(each => each.State.Origin).OfType<MoveOrigin>().ToList();
-        var isCopy = origins.Count == journal.Count && source.In(origins[0].Plugin).ToString() == earlierSource;
-        return isCopy ? [.. origins.Select(origin => origin.CopiedUpTo)] : null;
+        return origins.Count == journal.Count ? origins : [];
     }
 
     /// <summary>Those among the other groups that an unfinished move fills from this journal.</summary>

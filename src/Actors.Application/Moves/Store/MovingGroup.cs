@@ -21,7 +21,7 @@ internal sealed class MovingGroup(JournalClient journal, MoveState first)
     public static async Task RequireLevelAsync(JournalClient group)
     {
         var start = group.Time.GetTimestamp();
-        while (!await group.Indexes.HasLevelAsync().ConfigureAwait(false))
+        while ((await group.LayoutAsync().ConfigureAwait(false)).Level < JournalMachine.TenthLevel)
         {
             if (group.Time.GetElapsedTime(start) > group.Patience)
                 throw new OperationFailedException(Outcome.Unavailable, $"a move needs level 10 of '{group.Group.Id}': end the roll-out");

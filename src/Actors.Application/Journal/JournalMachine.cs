@@ -539,7 +539,9 @@ internal sealed class JournalMachine
     /// <summary>Reads a page of persistence ids, in the order in which they came.</summary>
     private static void ReadIds(long after, IStateReader state, ByteWriter answer)
     {
-        var last = JournalCounters.Of(state).Ids;
+        var counters = JournalCounters.Of(state);
+        MoveState.RequireAllData(counters.Move, state);
+        var last = counters.Ids;
         answer.Int64(last);
         if (after >= last)
             return;

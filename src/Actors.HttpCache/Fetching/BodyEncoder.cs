@@ -41,7 +41,8 @@ internal sealed class BodyEncoder : IDisposable
 
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
-        await BeginStepAsync();
+        if (!_isSmall)
+            await Task.Yield();
         await _encoder.WriteAsync(bytes, cancellation);
         await DrainAsync(cancellation);
     }
@@ -49,14 +50,16 @@ internal sealed class BodyEncoder : IDisposable
     /// <summary>A client can then decode all that was written.</summary>
     public async ValueTask FlushAsync(CancellationToken cancellation)
     {
-        await BeginStepAsync();
+        if (!_isSmall)
+            await Task.Yield();
         await _encoder.FlushAsync(cancellation);
         await DrainAsync(cancellation);
     }
 
     public async ValueTask EndAsync(CancellationToken cancellation)
     {
-        await BeginStepAsync();
+        if (!_isSmall)
+            await Task.Yield();
         await _encoder.DisposeAsync();
         if (_output.Length == 0 && _encoder is GZipStream)
             await _output.WriteAsync(EmptyGzip, cancellation);
@@ -74,12 +77,6 @@ internal sealed class BodyEncoder : IDisposable
     {
         var window = Math.Clamp(length ?? long.MaxValue, LeastWindowBytes, isStored ? StoredWindowBytes : PassingWindowBytes);
         return new() { Quality = isStored ? 6 : 1, WindowLog2 = BitOperations.Log2(BitOperations.RoundUpToPowerOf2((uint)window)) };
-    }
-
-    private async ValueTask BeginStepAsync()
-    {
-        if (!_isSmall)
-            await Task.Yield();
     }
 
     private async ValueTask DrainAsync(CancellationToken cancellation)

@@ -96,7 +96,14 @@ internal sealed record MoveState(MovePhase Phase, long Run, string Partner)
             or JournalRequest.ListIds or JournalRequest.ListSnapshots or JournalRequest.ListHolders or JournalRequest.HasKeptEvents
             or JournalRequest.IsSubscriptionAtRest or JournalRequest.ReadImport or JournalRequest.ReadUpkeep
             or JournalRequest.ReadErasures or JournalRequest.ReadTransactions;
-        if (!isOfUpkeep && PhaseOf(state) is MovePhase.Filling or MovePhase.Moved)
+        if (!isOfUpkeep && request is not JournalRequest.ReadIds)       // that one reads the counters anyway, and checks them itself
+            RequireAllData(PhaseOf(state), state);
+    }
+
+    /// <inheritdoc cref="AdmitQuery"/>
+    public static void RequireAllData(MovePhase phase, IStateReader state)
+    {
+        if (phase is MovePhase.Filling or MovePhase.Moved)
             throw new CommandRejectedException(In(state).Refusal);
     }
 

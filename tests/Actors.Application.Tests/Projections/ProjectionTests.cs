@@ -176,7 +176,7 @@ public sealed class ProjectionTests : ProjectionNode
     {
         var inbox = new Inbox { Room = 100 };
         Services = services => services.AddSingleton(inbox);
-        var first = More = akka => akka.WithProjectionPart<Counts>(Name, Source.All).WithProjectionPart<Mails>("mails", Source.All);
+        More = akka => akka.WithProjectionPart<Counts>(Name, Source.All).WithProjectionPart<Mails>("mails", Source.All);
         await StartAsync();
         await WriteAsync("a", 1, 3);
         await CountedAsync(3);
@@ -192,7 +192,8 @@ public sealed class ProjectionTests : ProjectionNode
         Assert.Equal("next", Assert.Single(await Admin.ListAsync()).Name);
         await (await JournalAsync("a")).DeleteAsync("a", 1);
 
-        More = first;
+        var gaps = new ProjectionSettings { AcceptGaps = true };
+        More = akka => akka.WithProjectionPart<Counts>(Name, Source.All, gaps).WithProjectionPart<Mails>("mails", Source.All, gaps);
         await StartAsync();
         await CountedAsync(2);
         await Eventually.TrueAsync("the mails are sent again", () => inbox.Numbers.SequenceEqual([1, 2, 3, 2, 3]));

@@ -2,7 +2,6 @@ using Actors.Hosting;
 using Actors.Hosting.Monitoring;
 using Actors.Persistence.Members;
 using Actors.Persistence.Monitoring;
-using Actors.Persistence.Moves;
 using Actors.Replication;
 using Actors.Wire;
 using Akka.Cluster.Sharding;
@@ -10,7 +9,6 @@ using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 
 namespace Actors.Persistence;
@@ -38,7 +36,8 @@ internal sealed class JournalFeature(Func<GroupSettings, GroupSettings>? group, 
 
     public override IEnumerable<StartStep> Steps => [StartStep.In(NodeStage.Persistence, Start), StartStep.In(NodeStage.Serving, StandBy)];
 
-    public override IEnumerable<FeatureCheck> HealthChecks => [new("journal", (parts, _) => CheckAsync(parts))];
+    public override IEnumerable<FeatureCheck> HealthChecks =>
+        [new("journal", (parts, _) => JournalHealth.CheckAsync(parts.Journals.DefaultData))];
 
     public override IEnumerable<AkkaUse> AkkaUses => [AkkaInternals.MailboxAccess.Use];
 
@@ -60,10 +59,6 @@ internal sealed class JournalFeature(Func<GroupSettings, GroupSettings>? group, 
         Member = parts.IsMember ? await parts.Member.ReportAsync().ConfigureAwait(false) : null,
         Sql = parts.Imports.Report(),
     };
-
-    private static Task<HealthCheckResult> CheckAsync(HostParts parts) => parts.Journals.DefaultData?.Known is { } journal
-        ? MoveTraces.CheckHealthAsync(journal)
-        : Task.FromResult(HealthCheckResult.Healthy());
 
     /// <summary>True when the application has set where sharding remembers entities. Akka's defaults do not count.</summary>
     private static bool SetsStore(Config config)

@@ -41,6 +41,40 @@ public sealed class ReleasedEntityTests(ITestOutputHelper output) : IDisposable
         await bank.RequireAgreementAsync(ReleasedBank.Groups);
     }
 
+    [LongFact]
+    public async Task A_roll_out_that_switches_to_the_target_of_a_move_too_early_serves_no_empty_entity()
+    {
+        const string Switch = """
+            akka.persistence.journal.plugin = akka.persistence.journal.large
+            akka.persistence.journal.large {
+              class = "Actors.Persistence.ReplicatedJournal, Actors.Application"
+              moves-from = akka.persistence.journal.replicated
+            }
+            """;
+        string[] wallets = [.. Enumerable.Range(0, 20).Select(number => $"w{number}")];
+        await _released.CompileAsync(await ReleasedCommit.BuildBankAsync(ReleasedCommit.Latest));
+        await _current.InitializeAsync();
+        using var bank = new ReleasedBank(_released.CommandLine, _scratch.Path, count: 3, settings: "", output);
+        await bank.HealthyAsync();
+        await Task.WhenAll(wallets.Select(wallet => bank.AskAsync(new WalletRequest(wallet, "credit", Number: Credits))));
+
+        // The first node stays, so it becomes the primary of the source.
+        foreach (var node in (int[])[1, 2])
+        {
+            await File.AppendAllTextAsync(Path.Combine(_scratch.Path, $"n{node + 1}.conf"), $"\n{Switch}");
+            bank.Restart(node, _current.CommandLine);
+            await RealCluster.UntilAsync($"node {node} listens", async () =>
+                await bank.Servers[node].SendAsync(HttpMethod.Get, "healthz") is { Status: 200 or 503 } answer ? answer : null);
+        }
+
+        await RealCluster.UntilAsync("an upgraded node refuses a wallet", async () =>
+        {
+            var answers = await Task.WhenAll(wallets.Select(wallet => bank.Servers[1].SendAsync(HttpMethod.Get, $"wallets/{wallet}")));
+            Assert.All(answers.Where(answer => answer.Status is 200), answer => Assert.Equal($"{Credits}", answer.Member("cents")));
+            return answers.FirstOrDefault(answer => answer.Status is 503 or Answer.Broken);
+        });
+    }
+
     public void Dispose()
     {
         _released.Dispose();

@@ -1,38 +1,10 @@
 using Actors.Persistence.EntityStore;
-using Actors.Replication.Operations;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Persistence.Moves;
 
-/// <summary>What health checks, projections and erasures must know of a journal's moves.</summary>
+/// <summary>What other features must know of a journal's moves.</summary>
 internal static class MoveTraces
 {
-    private static readonly TimeSpan HealthLimit = TimeSpan.FromMilliseconds(500);
-
-    /// <remarks>A group that does not answer is left to the check <c>replication</c>.</remarks>
-    public static async Task<HealthCheckResult> CheckHealthAsync(JournalGroups journal)
-    {
-        var states = await Task.WhenAll(journal.Within(HealthLimit).Unchecked.Select(FindStateAsync)).ConfigureAwait(false);
-        return states.FirstOrDefault(state => state?.Phase is not (null or MovePhase.Open)) switch
-        {
-            null => HealthCheckResult.Healthy(),
-            { Phase: MovePhase.Closed } closed => HealthCheckResult.Degraded(closed.Refusal),
-            var unusable => HealthCheckResult.Unhealthy(unusable.Refusal),
-        };
-
-        static async Task<MoveState?> FindStateAsync(JournalClient group)
-        {
-            try
-            {
-                return (await MovingGroup.StatusAsync(group).ConfigureAwait(false)).State;
-            }
-            catch (OperationFailedException)
-            {
-                return null;
-            }
-        }
-    }
-
     /// <summary>True when a journal has moved to this group or its siblings. So the program still needs it, as after a rollback.</summary>
     public static async Task<bool> HasMovedToAsync(PluginData data, string group)
     {

@@ -5,7 +5,7 @@ using Actors.Wire;
 
 namespace Actors.Persistence.Moves;
 
-/// <param name="Ids">The number of the group's persistence ids.</param>
+/// <param name="Ids">The number of the group's persistence ids. A replica of the last release counts only up to 1.</param>
 /// <param name="LatestCall">See <see cref="Receipts.LatestCall"/>.</param>
 internal sealed record MoveStatus(MoveState State, long Ids, long LatestCall);
 
@@ -34,7 +34,12 @@ internal sealed class MovingGroup(JournalClient journal, MoveState first)
     public static async Task<MoveStatus> StatusAsync(JournalClient journal)
     {
         if (await journal.TryQueryAsync(JournalClient.Begin(JournalRequest.ReadMove)).ConfigureAwait(false) is not { } bytes)
-            return new MoveStatus(MoveState.None, Ids: 0, LatestCall: 0);       // no group moves while a node has the last release
+        {
+            // No group moves while a node has the last release.
+            var first = await journal.ListIdsAsync(prefix: "", after: "", limit: 1, onlyWithSkipped: false).ConfigureAwait(false);
+            return new MoveStatus(MoveState.None, first.Ids.Count, LatestCall: 0);
+        }
+
         var answer = new ByteReader(bytes);
         return new MoveStatus(MoveState.Decode(answer.Block()), Ids: answer.Int64(), LatestCall: answer.Int64());
     }

@@ -45,6 +45,8 @@ public sealed class MoveProjectionTests : MoveTest
         Assert.Contains("a rebuild would lack all events from before the journal's move", refusal.Message);
         await CatchUpAsync();
         Assert.Equal(Books.Select(id => $"new-{id}"), Knobs.Seen.OfType<string>().Distinct().Order());
+        var later = await Assert.ThrowsAsync<OperationFailedException>(() => Projections.RebuildWithMessagesAsync(Name));
+        Assert.Equal(refusal.Message, later.Message);
     }
 
     [Fact]

@@ -203,6 +203,10 @@ internal sealed class ProjectionRecord
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool LeavesOutMessages { get; set; }
 
+    /// <summary>True for a handler that keeps what it has done, and begins after the events that a move has copied.</summary>
+    [JsonIgnore]
+    public bool FollowsMove => LeavesOutMessages && !IsStateMachine;
+
     /// <summary>While it is clearing: the shape of the offsets in the target.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ProjectionShape? EarlierShape { get; set; }

@@ -26,8 +26,13 @@ internal sealed class RebuildPolicy(List<IDeclaresProjection> declared, Func<str
 
     public async Task<ControlRequest> WithMessagesAsync(string name, ProjectionRecord record)
     {
-        if (Find(name) is { Settings.StartFrom: StartFrom.Now } own && await FindMoveAsync(own, record).ConfigureAwait(false) is not null)
-            throw LostBeginning(name);
+        if (Find(name) is { Settings.StartFrom: StartFrom.Now } own)
+        {
+            var beginsAtMove = record.FollowsMove && own.Source.ToString() == record.Shape.Source;
+            if (beginsAtMove || await FindMoveAsync(own, record).ConfigureAwait(false) is not null)
+                throw LostBeginning(name);
+        }
+
         return new ControlRequest.Order(name, ProjectionOrder.Rebuild);
     }
 
@@ -36,7 +41,7 @@ internal sealed class RebuildPolicy(List<IDeclaresProjection> declared, Func<str
         var own = Find(name);
         var source = own?.Source.ToString() ?? record.Workers.LastOrDefault()?.Shape.Source ?? record.Shape.Source;
         var isSameJournal = Source.PluginIn(source) == Source.PluginIn(record.Shape.Source);
-        if (isSameJournal && record is { LeavesOutMessages: true, IsStateMachine: false })
+        if (isSameJournal && record.FollowsMove)
             throw GroupOperator.Refused($"projection '{name}' has already followed the move of its journal, and needs no rebuild");
         if (isSameJournal)
             return new ControlRequest.RebuildWithoutMessages(name);

@@ -13,8 +13,7 @@ internal sealed class SlicePlan(ProjectionParts parts, ProjectionRecord? record,
     /// <summary>The shape of the offsets that a rebuild is about to remove.</summary>
     public ProjectionShape? EarlierShape => record?.EarlierShape;
 
-    /// <summary>True for a handler that keeps what it has done, and begins after the events that a move has copied.</summary>
-    public bool FollowsMove => record is { LeavesOutMessages: true, IsStateMachine: false };
+    public bool FollowsMove => record is { FollowsMove: true };
 
     public static async Task<SlicePlan> ReadAsync(ProjectionParts parts, Turn turn)
     {

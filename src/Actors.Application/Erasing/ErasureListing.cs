@@ -38,19 +38,19 @@ internal sealed class ErasureListing(ClusterNode node, ErasureSurvey survey)
     /// <summary>False when there was nothing to list.</summary>
     private async Task<bool> ListAsync(ErasureJournal group, CancellationToken stop)
     {
-        var hasListed = false;
+        var after = "";
         for (var hasMore = await group.SearchAsync().ConfigureAwait(false); hasMore;)
         {
-            var erasures = await group.ReadUnlistedAsync().ConfigureAwait(false);
+            var erasures = await group.ReadUnlistedAsync(after).ConfigureAwait(false);
             if (erasures.Length == 0)
                 break;
             if (Target?.WithPresentKeys() is { } target)
                 await AddAsync(new ErasureList(target, target.Owner!.ClusterId, stop), group, erasures).ConfigureAwait(false);
             await group.NoteListedAsync(erasures).ConfigureAwait(false);
-            hasListed = true;
+            after = erasures[^1].Id;
             hasMore = erasures.Length == ListedErasure.PerCommand;
         }
 
-        return hasListed;
+        return after is not "";
     }
 }

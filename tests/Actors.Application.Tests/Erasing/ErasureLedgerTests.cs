@@ -40,7 +40,7 @@ public sealed class ErasureLedgerTests
 
         Assert.Equal(ids, open.Select(erasure => erasure.Id));
         await Ledger.CompleteAsync(open);
-        while (await Ledger.ReadUnlistedAsync() is [_, ..] some)
+        while (await Ledger.ReadUnlistedAsync(after: "") is [_, ..] some)
             await Ledger.NoteListedAsync(some);
         Assert.Equal(default, await Journal.ReadUpkeepAsync());
     }
@@ -51,7 +51,7 @@ public sealed class ErasureLedgerTests
         _group.RaiseLevel(JournalMachine.TenthLevel);
         await EraseAsync("a");
         var open = await Ledger.ReadOpenAsync();
-        var unlisted = await Ledger.ReadUnlistedAsync();
+        var unlisted = await Ledger.ReadUnlistedAsync(after: "");
 
         await EraseAsync("a");
         await Ledger.CompleteAsync(open);

@@ -104,8 +104,15 @@ public sealed class AgeingTests(ITestOutputHelper output) : IDisposable
         foreach (var ledger in groups.Unchecked.Select(group => new ErasureJournal(group)))
         {
             await ledger.CompleteAsync(await ledger.ReadOpenAsync());
-            while (await ledger.ReadUnlistedAsync() is [_, ..] unlisted)
+            var before = HostParts.Of(system).Disk.SkippedTombstones;
+            var listed = 0;
+            for (var after = ""; await ledger.ReadUnlistedAsync(after) is [.., var last] unlisted; after = last.Id)
+            {
                 await ledger.NoteListedAsync(unlisted);
+                listed += unlisted.Length;
+            }
+
+            Assert.InRange(HostParts.Of(system).Disk.SkippedTombstones - before, 0, 5 * listed);
         }
     }
 

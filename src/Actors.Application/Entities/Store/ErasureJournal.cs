@@ -49,9 +49,12 @@ internal sealed class ErasureJournal(JournalClient journal)
         (await MovingGroup.StatusAsync(journal).ConfigureAwait(false)).State.Origin?.Groups ?? [];
 
     /// <summary>Some of them; none at the end.</summary>
-    public async Task<ListedErasure[]> ReadUnlistedAsync()
+    /// <param name="after">The last id of the page before. Without it, each page would pass the deleted rows of all earlier ones.</param>
+    public async Task<ListedErasure[]> ReadUnlistedAsync(string after)
     {
-        var answer = new ByteReader(await journal.TryQueryAsync(Query(ErasureStep.ReadUnlisted)).ConfigureAwait(false) ?? new byte[4]);
+        var query = Query(ErasureStep.ReadUnlisted);
+        query.Text(after);
+        var answer = new ByteReader(await journal.TryQueryAsync(query).ConfigureAwait(false) ?? new byte[4]);
         return ListedErasure.ReadAll(ref answer);
     }
 

@@ -119,7 +119,8 @@ internal static class ErasureLedger
                     OpenIn(state, row.Key, row.Value).Write(answer);
                 break;
             case ErasureStep.ReadUnlisted:
-                ListedErasure.WriteAll(answer, [.. All(state, EntityRow.UnlistedErasure).Take(ListedErasure.PerCommand).Select(ListedIn)]);
+                var unlisted = state.Scan([.. UnlistedKey(reader.Block().Span), 0], EntitySpace.SharedKey(EntityRow.UnlistedErasure + 1));
+                ListedErasure.WriteAll(answer, [.. unlisted.Take(ListedErasure.PerCommand).Select(ListedIn)]);
                 break;
             case ErasureStep.ReadOfEntity:
                 ReadOfEntity(state, reader.Block().Span, answer);

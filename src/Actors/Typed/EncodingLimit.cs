@@ -14,6 +14,9 @@ internal readonly struct EncodingLimit : IDisposable
     [ThreadStatic]
     private static int Bytes;
 
+    [ThreadStatic]
+    private static Utf8JsonWriter? IdleWriter;
+
     private readonly int _outer;
 
     public EncodingLimit(int bytes)
@@ -40,8 +43,11 @@ internal readonly struct EncodingLimit : IDisposable
     public static byte[] Write<T>(T value, JsonSerializerOptions options, JsonWriterOptions writing)
     {
         using var buffer = new BoundedBuffer();
-        using var writer = new Utf8JsonWriter(buffer, writing);
+        var writer = IdleWriter ?? new Utf8JsonWriter(buffer);
+        IdleWriter = null;      // a converter may write another value meanwhile
+        writer.Reset(buffer, writing);
         JsonSerializer.Serialize(writer, value, options);
+        IdleWriter = writer;
         return buffer.ToArray();
     }
 
@@ -81,7 +87,11 @@ internal readonly struct EncodingLimit : IDisposable
 
         public byte[] ToArray() => _bytes[.._length];
 
-        public void Dispose() => ArrayPool<byte>.Shared.Return(_bytes);
+        public void Dispose()
+        {
+            ArrayPool<byte>.Shared.Return(_bytes);
+            _bytes = [];        // the idle writer keeps this object
+        }
     }
 
     // The writer escapes a whole text into a buffer of its own, before it asks for room.

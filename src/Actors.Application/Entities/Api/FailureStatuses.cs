@@ -55,12 +55,13 @@ internal sealed class FailureStatuses(IProblemDetailsService problems, ILogger<F
             ? AnswerAsync(errorContext.HttpContext, errorContext.Exception, status, TextOf(errorContext.Exception))
             : next(errorContext);
 
-    private static async Task WatchWritesAsync(HttpContext context, RequestDelegate next)
+    // Not async, which would cost each request a state machine. The server gives the next request a new execution context.
+    private static Task WatchWritesAsync(HttpContext context, RequestDelegate next)
     {
         var caused = new CausedWrites();
         caused.MakeCurrent();
         context.Features.Set(caused);
-        await next(context).ConfigureAwait(false);
+        return next(context);
     }
 
     private static int? StatusOf(Exception failure) => failure switch

@@ -110,11 +110,15 @@ public sealed partial class SnippetTests
     [InlineData("src/Actors.TestKit/README.md", "Actors.TestKit")]
     [InlineData("README.md")]
     public void The_snippets_of_a_page_compile_and_drop_no_result(string page, string ownNamespace = "", string given = Given) =>
-        Assert.All(Compiled(ManualPage.Read(page), ownNamespace, given), snippet => Assert.Empty(
-            from statement in snippet.SyntaxTree.GetRoot().DescendantNodes().OfType<ExpressionStatementSyntax>()
-            where statement.Expression is AwaitExpressionSyntax
-                && Result().IsMatch($"{snippet.GetTypeInfo(statement.Expression).Type}")
-            select statement.ToString()));
+        Assert.All(Compiled(ManualPage.Read(page), ownNamespace, given), snippet =>
+        {
+            RequireNone(snippet.Compilation.GetDiagnostics(), DiagnosticSeverity.Error);
+            Assert.Empty(
+                from statement in snippet.SyntaxTree.GetRoot().DescendantNodes().OfType<ExpressionStatementSyntax>()
+                where statement.Expression is AwaitExpressionSyntax
+                    && Result().IsMatch($"{snippet.GetTypeInfo(statement.Expression).Type}")
+                select statement.ToString());
+        });
 
     // The paths are those of that release. chain.md is left out, because its only snippet is a member without a class.
     [LongTheory]
@@ -135,8 +139,38 @@ public sealed partial class SnippetTests
     [InlineData("src/Actors.TestKit/README.md", "Actors.TestKit")]
     [InlineData("src/Actors.HttpCache/README.md", "Actors.HttpCache", GivenForCache)]
     [InlineData("src/Actors.HttpCache/migration.md", "Actors.HttpCache", GivenForCache)]
-    public void The_snippets_of_a_released_page_compile_without_a_warning(string page, string ownNamespace = "", string given = Given) =>
-        RequireNoWarning("8a3f2af", page, ownNamespace, given);
+    public void The_snippets_of_an_early_release_compile_or_have_an_upgrade_step(
+        string page, string ownNamespace = "", string given = Given) => RequireNoWarning("8a3f2af", page, ownNamespace, given);
+
+    [LongTheory]
+    [InlineData("docs/start/from-sql.md", "Npgsql")]
+    [InlineData("docs/develop/changing-your-code.md", "Actors.Persistence.Projections")]
+    [InlineData("docs/develop/client-nodes.md")]
+    [InlineData("docs/develop/embedding.md", "Actors.Hosting.Http")]
+    [InlineData("docs/develop/front-ends.md")]
+    [InlineData("docs/develop/key-value.md")]
+    [InlineData("docs/develop/keyspaces.md")]
+    [InlineData("docs/develop/messages-and-timers.md")]
+    [InlineData("docs/develop/named-types.md", "NodaTime.Serialization.SystemTextJson")]
+    [InlineData("docs/develop/older-calls.md", "Actors.Hosting.Http Actors.Persistence.Projections Actors.TestKit Akka.Persistence")]
+    [InlineData(
+        "docs/develop/persistence.md",
+        "Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Akka.Persistence Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
+    [InlineData("docs/develop/personal-data.md")]
+    [InlineData("docs/develop/simulator.md", "Actors.Simulator Actors.TestKit Xunit")]
+    [InlineData(
+        "docs/develop/state-machines.md", "Actors.Replication.Operations Actors.TestKit Microsoft.AspNetCore.Mvc.Testing Xunit")]
+    [InlineData("docs/operate/changing-protocols.md", "Actors.Clustering")]
+    [InlineData("docs/operate/failover.md")]
+    [InlineData("docs/operate/operations.md", "Actors.Clustering")]
+    [InlineData("docs/operate/security.md")]
+    [InlineData("docs/cdn/origins.md")]
+    [InlineData("docs/messaging/broadcast.md", "Actors.Broadcast Actors.Delivery Actors.Hosting.Http")]
+    [InlineData("docs/messaging/byzantine-faults.md", "Actors.Broadcast")]
+    [InlineData("docs/messaging/reliable-links.md", "Actors.Broadcast Actors.Delivery Actors.Storage")]
+    [InlineData("README.md")]
+    public void The_snippets_of_the_last_release_compile_or_have_an_upgrade_step(string page, string ownNamespace = "") =>
+        RequireNoWarning("10fde535", page, ownNamespace, Given);
 
     [LongTheory]
     [InlineData("da6a42f0", "docs/develop/entities.md", "Xunit")]
@@ -153,8 +187,18 @@ public sealed partial class SnippetTests
 
         // An upgrade step: code that reads an Outcome needs the call with Try.
         var text = git.StandardOutput.ReadToEnd().Replace("reply = await _stock.SubmitAsync", "reply = await _stock.TrySubmitAsync");
+        var steps = string.Join(' ', UpgradeCase().Matches(ManualPage.Read("docs/CHANGELOG.md")));
         Assert.All(Compiled(text, ownNamespace, given), snippet =>
-            RequireNone(snippet.GetDiagnostics(), DiagnosticSeverity.Warning));
+        {
+            var found = snippet.Compilation.GetDiagnostics();
+            if (!found.Any(HasStep))
+                RequireNone(found, DiagnosticSeverity.Warning);
+        });
+
+        // The errors for an unknown or hidden name. The snippet's other errors may follow from it.
+        bool HasStep(Diagnostic error) => error.Id is "CS0117" or "CS0122" or "CS0246" or "CS1061"
+            && error.Location.SourceTree!.GetRoot().FindToken(error.Location.SourceSpan.Start).Text is var name
+            && Regex.IsMatch(steps, $@"[`.]{name}[`<(]");
     }
 
     private static List<SemanticModel> Compiled(string text, string ownNamespace, string given = Given)
@@ -173,7 +217,6 @@ public sealed partial class SnippetTests
                 [snippet.SyntaxTree, CSharpSyntaxTree.ParseText(Usings($"{Implicit} {Web}") + around)],
                 References,
                 new CSharpCompilationOptions(kind, nullableContextOptions: NullableContextOptions.Enable));
-            RequireNone(compilation.GetDiagnostics(), DiagnosticSeverity.Error);
             return compilation.GetSemanticModel(snippet.SyntaxTree);
         });
     }
@@ -190,6 +233,10 @@ public sealed partial class SnippetTests
     private static partial Regex Result();
 
     private static string Usings(string namespaces) => string.Concat(namespaces.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Select(name => $"global using {name};"));
+
+    /// <summary>The first cell of a row in the changelog, which says what a program has.</summary>
+    [GeneratedRegex(@"(?m)^\| [^|]+")]
+    private static partial Regex UpgradeCase();
 
     [GeneratedRegex(@"(?ms)^```csharp\n(.*?)^```")]
     private static partial Regex Snippet();

@@ -120,8 +120,8 @@ internal sealed class RollOutNode(IServiceProvider services, string run)
         return [$"'{(await journal.RecordsAsync(RecordKind.Event, id.Id, id.Highest, 1, default)).Records[0].Manifest}'"];
     }
 
-    [JsonDerivedType(typeof(Add), "add"), JsonDerivedType(typeof(Added), "added")]
-    [JsonDerivedType(typeof(Show), "show"), JsonDerivedType(typeof(Items), "items")]
+    [JsonDerivedType(typeof(Add), "cart-add"), JsonDerivedType(typeof(Added), "cart-added")]
+    [JsonDerivedType(typeof(Show), "cart-show"), JsonDerivedType(typeof(Items), "cart-items")]
     private interface IMessage;
 
     internal sealed record Add(string Item) : IMessage;

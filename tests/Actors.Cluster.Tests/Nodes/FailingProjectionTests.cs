@@ -32,7 +32,10 @@ public sealed class FailingProjectionTests(ITestOutputHelper output)
         await Expect(cells.First).ToHaveTextAsync("stopped, will try again");
         await Expect(cells.Last).ToHaveTextAsync(Error);
         await Expect(cells.Nth(2)).ToHaveTextAsync(new System.Text.RegularExpressions.Regex(@"^[1-9][\d.]* s$"));
-        var status = (await node.CommandAsync("status").SucceedsAsync()).Error;
+
+        // During each further attempt, the lag is unknown.
+        var status = await RealCluster.UntilAsync("the status has the lag", async () =>
+            (await node.CommandAsync("status").SucceedsAsync()).Error is var text && !text.Contains("lag unknown") ? text : null);
         Assert.Matches($@"projection mails: stopped, lag [1-9][\d.]* s: {Error} \(it will try again\)\n", status);
         Assert.DoesNotContain("coupon", (await node.Http.SendAsync(HttpMethod.Get, "/v1/status?group=projections")).Body);
 

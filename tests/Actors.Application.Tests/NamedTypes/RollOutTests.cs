@@ -26,7 +26,8 @@ public sealed class RollOutTests(ITestOutputHelper output) : IDisposable
             Start(name, Stage.WithoutCall);
         await AwaitProgressAsync();
 
-        foreach (var (stage, manifest) in ((Stage, string)[])[(Stage.Reading, "''"), (Stage.Writing, "'added'"), (Stage.Reading, "''")])
+        (Stage, string)[] steps = [(Stage.Reading, "''"), (Stage.Writing, "'cart-added'"), (Stage.Reading, "''")];
+        foreach (var (stage, manifest) in steps)
         {
             foreach (var name in names)
             {

@@ -40,7 +40,8 @@ public sealed class DeliveryNetworkTests(ITestOutputHelper output)
         {
             using var key = RSA.Create(2048);
             await File.WriteAllTextAsync(folder.File("key.pem"), key.ExportRSAPrivateKeyPem());
-            var host = await network.RunAsync("distribution", "create", "default-time=1d", "--origin", network.Origin, "signed-by=readers");
+            var host = await network.RunAsync("distribution", "create", "default-time=1d",
+                "--origin", network.Origin, "signed-by=readers", "keys-when-cut-off=trust");
             var id = await network.RunAsync("distribution", "key", "add", "readers", "key.pem");
             var signed = await NodeProgram.RunAsync(folder.Path, "sign", $"http://{host}/news/a", "--key", "key.pem", "--until", "1h");
             var url = signed.Output.Trim();

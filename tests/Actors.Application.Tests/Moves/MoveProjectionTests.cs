@@ -42,11 +42,11 @@ public sealed class MoveProjectionTests : MoveTest
         var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => Projections.RebuildWithMessagesAsync(Name));
         await Projections.RebuildWithoutMessagesAsync(Name);
 
-        Assert.Contains("a rebuild would lack all events from before the journal's move", refusal.Message);
+        Assert.Contains("all events from before the journal's move: let it continue with --without-messages", refusal.Message);
         await CatchUpAsync();
         Assert.Equal(Books.Select(id => $"new-{id}"), Knobs.Seen.OfType<string>().Distinct().Order());
         var later = await Assert.ThrowsAsync<OperationFailedException>(() => Projections.RebuildWithMessagesAsync(Name));
-        Assert.Equal(refusal.Message, later.Message);
+        Assert.EndsWith("all events from before the journal's move: remove that setting", later.Message);
     }
 
     [Fact]

@@ -30,7 +30,7 @@ internal sealed class RebuildPolicy(List<IDeclaresProjection> declared, Func<str
         {
             var beginsAtMove = record.FollowsMove && own.Source.ToString() == record.Shape.Source;
             if (beginsAtMove || await FindMoveAsync(own, record).ConfigureAwait(false) is not null)
-                throw LostBeginning(name);
+                throw LostBeginning(name, canContinue: !beginsAtMove && own.CanSend && !record.IsStateMachine);
         }
 
         return new ControlRequest.Order(name, ProjectionOrder.Rebuild);
@@ -54,12 +54,12 @@ internal sealed class RebuildPolicy(List<IDeclaresProjection> declared, Func<str
                 + "messages: use --with-messages. After a JournalMove, keep its tag, and ask a node that has the projection");
         }
 
-        return record.IsStateMachine && own.Settings.StartFrom is StartFrom.Now ? throw LostBeginning(name) : move;
+        return record.IsStateMachine && own.Settings.StartFrom is StartFrom.Now ? throw LostBeginning(name, canContinue: false) : move;
     }
 
-    private static OperationFailedException LostBeginning(string name) => GroupOperator.Refused(
+    private static OperationFailedException LostBeginning(string name, bool canContinue) => GroupOperator.Refused(
         $"projection '{name}' has StartFrom.Now, so a rebuild would lack all events from before the journal's move: "
-        + "remove that setting, or let an AtLeastOnceProjection continue with --without-messages");
+        + (canContinue ? "let it continue with --without-messages, or remove that setting" : "remove that setting"));
 
     private IDeclaresProjection? Find(string name) => declared.Find(each => each.ProjectionName == name);
 

@@ -1,5 +1,7 @@
 // Requests to the node that served this page. When that node stops answering, the page continues with another node of the same 'actors up'.
 
+import { sentence } from "./words.js";
+
 const STORED = "actors-token";
 const QUIET = 2500;     // milliseconds without an event, after which another node is asked; the node sends one every second
 
@@ -133,8 +135,7 @@ function askToken(wasWrong) {
 
 async function complaint(answer) {
   try {
-    const problem = await answer.json();
-    return problem.detail[0].toUpperCase() + problem.detail.slice(1) + ".";
+    return sentence((await answer.json()).detail);
   } catch {
     return `The node answered ${answer.status}.`;
   }

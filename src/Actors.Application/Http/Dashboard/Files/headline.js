@@ -4,7 +4,7 @@ import { byId, html, keyed, say, set } from "./dom.js";
 import { reveal } from "./focus.js";
 import { pauseOf } from "./members.js";
 import { cluster, conditionOf, healthOf, healthOfEdge, leads } from "./model.js";
-import { count, list, utc } from "./words.js";
+import { count, list, sentence, utc } from "./words.js";
 
 /** @typedef {{ tone: string, text: string }} Headline */
 /** @typedef {import("./model.js").Check & { nodes: string[] }} Failure */
@@ -29,7 +29,7 @@ function caveat() {
   if (cluster.isLost)
     return cluster.heardAt ? `All of this page is old. A node has last answered at ${utc(cluster.heardAt)}.` : "";
   const line = cluster.minority?.line;
-  return line ? `${line[0].toUpperCase()}${line.slice(1)}.` : "";
+  return line ? sentence(line) : "";
 }
 
 /**

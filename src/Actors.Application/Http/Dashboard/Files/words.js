@@ -4,6 +4,9 @@ export const count = number => String(Math.round(number)).replace(/\B(?=(\d{3})+
 
 export const several = (number, one, more = one + "s") => `${count(number)} ${number === 1 ? one : more}`;
 
+/** A line of a node as a sentence. A name such as "n1" or "actors.memory" keeps its case. @type {(line: string) => string} */
+export const sentence = line => `${line.replace(/^[a-z](?=[a-z]* )/, letter => letter.toUpperCase())}.`;
+
 export const rate = perSecond => perSecond >= 10 || perSecond === 0 ? count(perSecond) : perSecond.toFixed(1);
 
 export const hitRatio = ({ hits, requests }) => requests === 0 ? "no requests yet" : `${Math.round(100 * hits / requests)} % hits`;

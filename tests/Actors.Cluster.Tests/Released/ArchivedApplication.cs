@@ -62,7 +62,9 @@ internal class ArchivedApplication : IDisposable
     public HttpNode Api { get; }
 
     /// <summary>What the first process has written.</summary>
-    public string Log => _nodes[0].Process.Log;
+    public string Log => LogOf(node: 0);
+
+    public string LogOf(int node) => _nodes[node].Process.Log;
 
     /// <summary>Kills a process, and starts another program in its place.</summary>
     public void Restart(int node, IReadOnlyList<string> program)

@@ -67,11 +67,11 @@ public sealed class ReleasedEntityTests(ITestOutputHelper output) : IDisposable
                 await bank.Servers[node].SendAsync(HttpMethod.Get, "healthz") is { Status: 200 or 503 } answer ? answer : null);
         }
 
-        await RealCluster.UntilAsync("an upgraded node refuses a wallet", async () =>
+        await RealCluster.UntilAsync("the journal of an upgraded node refuses a wallet", async () =>
         {
             var answers = await Task.WhenAll(wallets.Select(wallet => bank.Servers[1].SendAsync(HttpMethod.Get, $"wallets/{wallet}")));
             Assert.All(answers.Where(answer => answer.Status is 200), answer => Assert.Equal($"{Credits}", answer.Member("cents")));
-            return answers.FirstOrDefault(answer => answer.Status is 503 or Answer.Broken);
+            return bank.LogOf(node: 1).Contains("is an incomplete copy of 'persistence'", StringComparison.Ordinal) ? answers : null;
         });
     }
 

@@ -13,6 +13,9 @@ public sealed record ConnectionOptions
     /// <summary>For a cluster with TLS: the folder with the client's certificate, as for a client node.</summary>
     public string TlsFolder { get; init; } = "";
 
+    /// <summary>Allows seeds beyond loopback without TLS, for a cluster with <c>insecure = on</c>.</summary>
+    public bool Insecure { get; init; }
+
     /// <summary>The time-outs and the window of requests.</summary>
     public ClientSettings Client { get; init; } = new();
 
@@ -21,9 +24,22 @@ public sealed record ConnectionOptions
         var addresses = seeds.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (addresses is [])
             throw new ArgumentException("a connection needs the address of a node, such as \"n1:4051,n2:4051\"", nameof(seeds));
+        if (!Insecure && TlsFolder.Length == 0 && Array.Find(addresses, IsBeyondLoopback) is { } far)
+        {
+            throw new ArgumentException($"{far} is beyond loopback: set ConnectionOptions.TlsFolder, "
+                + "or ConnectionOptions.Insecure in a network that nobody else can reach");
+        }
+
         try
         {
-            var options = new ReplicationOptions { Cluster = Cluster, Seeds = addresses, TlsFolder = TlsFolder, Client = Client };
+            var options = new ReplicationOptions
+            {
+                Cluster = Cluster,
+                Seeds = addresses,
+                TlsFolder = TlsFolder,
+                Insecure = Insecure,
+                Client = Client,
+            };
             return options.ValidatedClient(takesAnyCluster: Cluster.Length == 0);
         }
         catch (ConfigurationException e)
@@ -31,4 +47,6 @@ public sealed record ConnectionOptions
             throw new ArgumentException(e.Message, e);
         }
     }
+
+    private static bool IsBeyondLoopback(string seed) => NodeAddress.TryParse(seed, out var address) && !address.IsLoopback;
 }

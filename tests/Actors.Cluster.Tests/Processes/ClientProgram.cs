@@ -18,7 +18,8 @@ internal static class ClientProgram
 
     public static async Task RunAsync(string[] seeds)
     {
-        await using var connection = await ReplicationClient.ConnectAsync(string.Join(',', seeds));
+        var options = new ConnectionOptions { Insecure = true };
+        await using var connection = await ReplicationClient.ConnectAsync(string.Join(',', seeds), options);
         var group = connection.KeyValue("default");
         while (true)
         {

@@ -95,6 +95,14 @@ public sealed class ConnectionTests
     public Task Seeds_that_are_no_addresses_are_refused(string seeds) =>
         Assert.ThrowsAsync<ArgumentException>(() => ReplicationClient.ConnectAsync(seeds));
 
+    [Fact]
+    public async Task A_seed_beyond_loopback_is_refused_with_the_options_that_allow_it()
+    {
+        var e = await Assert.ThrowsAsync<ArgumentException>(() => ReplicationClient.ConnectAsync("127.0.0.1:4051,0.0.0.0:4051"));
+
+        Assert.StartsWith("0.0.0.0:4051 is beyond loopback: set ConnectionOptions.TlsFolder, or ConnectionOptions.Insecure", e.Message);
+    }
+
     private static void AddGroups(ReplicationOptions options)
     {
         options.AddGroup<Stock, Stock.Receive, long>("stock");

@@ -63,13 +63,14 @@ internal sealed class ContractAdmission(
         return Admit(node.Metadata);
     }
 
+    private static bool IsRestoring(RootCopy copy) => RestoreRecord.In(copy, RestoreRecord.First) is { Phase: not RestorePhase.Done };
+
     // The journal may be that of another program if this one lacks a type of its events. A restore may wait for this process.
     private bool LacksNames(RootCopy copy, List<KeptContract> kept)
     {
-        var isRestoring = RestoreRecord.In(copy, RestoreRecord.First) is { Phase: not RestorePhase.Done };
         var events = kept.Where(each => each.StoredIn is StoredIn.Events).Select(each => each.Name).ToList();
         var isOwnJournal = events.Count > 0 && events.TrueForAll(name => own.Any(contract => contract.Name == name));
-        return isOwnJournal && !isRestoring && !kept.Exists(each => each.Name.StartsWith(NameSet.Prefix, StringComparison.Ordinal));
+        return isOwnJournal && !IsRestoring(copy) && !kept.Exists(each => each.Name.StartsWith(NameSet.Prefix, StringComparison.Ordinal));
     }
 
     private string? Admit(RootCopy copy)
@@ -88,6 +89,7 @@ internal sealed class ContractAdmission(
             while (true)
             {
                 var copy = await table.ReadAsync().ConfigureAwait(false);
+                gate.WhyWaits = IsRestoring(copy) ? RestoreRecord.Awaited : ContractGate.WhyClosed;
                 if (ContractRows.MayBeRestored(copy))
                     return new Verdict();
                 List<KeptContract> kept = [.. KeptIn(copy, application)];

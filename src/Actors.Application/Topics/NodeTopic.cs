@@ -37,7 +37,7 @@ internal sealed class NodeTopic : ITopicEnd
         await Gate.Opened.WaitAsync(_timeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
         if (!Gate.IsOpen)
-            throw new OperationFailedException(Outcome.Unavailable, $"'{_group.Settings.Id}': {ContractGate.WhyClosed}");
+            throw new OperationFailedException(Outcome.Unavailable, $"'{_group.Settings.Id}': {Gate.WhyWaits}");
         try
         {
             (await _group.TryBroadcastAsync(payload).WaitAsync(_timeout, cancellation).ConfigureAwait(false)).EnsureSuccess();

@@ -20,6 +20,9 @@ internal sealed class ContractGate
     /// <summary>Why the gate will never open; usually null. Requests that wait for it then fail with this line.</summary>
     public string? Refusal { get; set; }
 
+    /// <summary>What a request says when it has waited for the gate in vain.</summary>
+    public string WhyWaits { get; set; } = WhyClosed;
+
     public Task Opened => _opened.Task;
 
     /// <summary>Set before the gate opens. Null in a process without a history of releases.</summary>

@@ -93,7 +93,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
     private TimeSpan Now => _clock.Elapsed;
 
-    private string WhyWaits => _awaitsGate && _whyWaits.Length == 0 ? _settings.Gate!.Refusal ?? ContractGate.WhyClosed : _whyWaits;
+    private string WhyWaits => _awaitsGate && _whyWaits.Length == 0 ? _settings.Gate!.Refusal ?? _settings.Gate.WhyWaits : _whyWaits;
 
     private bool IsRefused => _awaitsGate && _settings.Gate!.Refusal is not null;
 

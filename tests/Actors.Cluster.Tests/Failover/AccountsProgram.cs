@@ -37,6 +37,8 @@ internal static class AccountsProgram
             Configure(akka.WithHostLogging(services.GetRequiredService<ILoggerFactory>()), config));
 
         var app = builder.Build();
+        if (config.GetBoolean("test.leases-never-end"))
+            StopClockOfGates(app.Services);
         app.MapPost("/accounts/{number}", AskAsync);
         app.MapGet("/state", StateAsync);
         app.MapPost("/down/{host}", Down);
@@ -60,11 +62,6 @@ internal static class AccountsProgram
             akka.WithReplicationApi();
         else
             akka.WithRemoting().WithClustering();
-        if (config.GetBoolean("test.leases-never-end"))
-        {
-            akka.Setups.RemoveWhere(setup => setup is Gates);
-            akka.AddSetup(new Gates(new StoppedClock()));
-        }
 
         var node = config.GetInt("test.number");
         var sharding = new ShardOptions { StateStoreMode = StateStoreMode.DData };
@@ -72,6 +69,15 @@ internal static class AccountsProgram
             .WithSingleton<Ticker>("ticker", WithMailbox(Props.Create<Ticker>(node)));
 
         Props WithMailbox(Props props) => config.HasPath("test.mailbox") ? props.WithMailbox("test.mailbox") : props;
+    }
+
+    // The node's plan adds its gates after all of the application's calls.
+    private static void StopClockOfGates(IServiceProvider services)
+    {
+        _ = services.GetRequiredService<AkkaCompletion>();
+        var akka = services.GetRequiredService<AkkaConfigurationBuilder>();
+        akka.Setups.RemoveWhere(setup => setup is Gates);
+        akka.AddSetup(new Gates(new StoppedClock()));
     }
 
     private static async Task<IResult> AskAsync(IRequiredActor<Account> accounts, int number, Guid? deposit, bool repeats, TimeSpan timeout)

@@ -24,7 +24,7 @@ public sealed class ChangedLogicTests(ITestOutputHelper output) : IDisposable
         {
             Use(TillRelease.RunsEverywhere);
             await _shop.StartAsync(Application, Nodes);
-            await _shop.UntilAsync("verify --all", verify => verify.Error.Contains("3 of 3 groups agree", StringComparison.Ordinal));
+            await _shop.UntilAsync("verify --all", verify => verify.Error.Contains("4 of 4 groups agree", StringComparison.Ordinal));
             var releasing = ReleaseAsync();
             await Task.WhenAll(Nodes.Select(node => BuyAsync(node, until: releasing)).Append(releasing));
             output.WriteLine($"receipts by price: {string.Join(' ', _receipts.Values.SelectMany(all => all).CountBy(each => each.Price))}");
@@ -38,7 +38,7 @@ public sealed class ChangedLogicTests(ITestOutputHelper output) : IDisposable
                 Assert.Equal(stored.Sum(receipt => receipt.Price), stored[^1].Total);
             }
 
-            Assert.Contains("3 of 3 groups agree", (await _shop.RunAsync("verify --all").SucceedsAsync()).Error, StringComparison.Ordinal);
+            Assert.Contains("4 of 4 groups agree", (await _shop.RunAsync("verify --all").SucceedsAsync()).Error, StringComparison.Ordinal);
             Assert.DoesNotContain("differ since", _shop.Logs, StringComparison.Ordinal);
         });
 
@@ -59,7 +59,7 @@ public sealed class ChangedLogicTests(ITestOutputHelper output) : IDisposable
 
         await RollOutAsync(TillRelease.Discount);
         await ExclusivelyAsync(1, () => _shop.ReplaceAsync(Application, 1));
-        await _shop.UntilAsync("verify --all", verify => verify.Output.AsSpan().Count("3 replicas agree") == 3);
+        await _shop.UntilAsync("verify --all", verify => verify.Output.AsSpan().Count("3 replicas agree") == 4);
         await _shop.RunAsync("replace-state n1 --from n2 --group main --yes").SucceedsAsync();
 
         await RollOutAsync(TillRelease.RunsOnce);

@@ -6,7 +6,7 @@ import re
 from email.utils import parsedate_to_datetime
 from facts import (
     codings, direct, fetched_codings, has_right_ranges, has_same_key, is_as_at_origin, is_cached, is_file, is_own, is_personal_range,
-    is_text, is_write, keeps_plain, may_be_secret, may_store, normal, plain, sent, tag_of_variant, wants_plain_range)
+    is_text, is_write, keeps_plain, may_be_secret, may_reuse, may_store, normal, plain, sent, tag_of_variant, wants_plain_range)
 from visits import LAST_TAG
 
 ACCEPTED = []
@@ -176,6 +176,13 @@ def ranges_of_the_origins_bytes(d, x):
     return is_cached(x) and differs and has_right_ranges(x)
 
 
+@accept("status")
+def personal_range_passes(d, x):
+    """An edge leaves a range that may be personal to the origin, which may ignore it. nginx cuts it from its copy."""
+    is_passed = any(request["range"] for request, _ in x.edge.fetches[-1:]) and (is_personal_range(x) or not may_store(x))
+    return d.nginx in (206, 416) and is_passed and d.edge == direct(x).status == 200
+
+
 @accept("body", "answer (content-encoding|etag|content-length)")
 def whole_for_a_range(d, x):
     """If an edge answers a range with the whole object, that has the origin's bytes too."""
@@ -251,6 +258,12 @@ def no_copy_for_this_request(d, x):
         return may_store(e) and not is_dropped and (has_coding or fetched_codings(e.request) == fetched_codings(x.request))
 
     return (d.edge, d.nginx) == (1, 0) and not any(has_left_a_copy(e) for e in x.earlier if has_same_key(e, x))
+
+
+@accept("fetches")
+def no_page_for_a_personal_request(d, x):
+    """An edge gives a viewer with a personal header only a stored page that says public."""
+    return (d.edge, d.nginx) == (1, 0) and not may_reuse(x)
 
 
 @accept("fetches")

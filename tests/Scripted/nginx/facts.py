@@ -39,18 +39,30 @@ def personal_headers(x):
     return {name.lower() for name, _ in sent(x).headers if not HARMLESS.fullmatch(name.lower())}
 
 
+def has_personal_header_outside_key(x):
+    return bool(personal_headers(x) - set(x.resource["vary"].lower().split(", ")))
+
+
+def may_reuse(x):
+    """A stored page may be that of a viewer who has not signed in."""
+    is_page = re.match(r"text/html|.*json", x.resource["content-type"])
+    return not is_page or not has_personal_header_outside_key(x) or "public" in x.resource["cache-control"]
+
+
 def may_store(x):
     """See 'Which answers are shared' in docs/cdn/origins.md."""
     control = x.resource["cache-control"]
     is_get = x.request.method == "GET" or any(request.method == "GET" for request, _ in x.edge.fetches)
     if not is_get or not is_cached(x) or is_own(x) or re.search("private|no-store", control) or "*" in x.resource["vary"]:
         return False
-    if x.resource["set-cookie"] and not is_file(x) or x.request["authorization"] and not re.search("public|s-maxage|must-", control):
+    if x.resource["set-cookie"] and not is_file(x):
         return False
     has_lifetime = "age=600" in control or "2094" in x.resource["expires"]
+    if has_personal_header_outside_key(x):
+        return has_lifetime and "public" in control
     has_default_time = is_file(x) and control in ("", "no-cache") and not x.resource["expires"]
     is_useful = has_default_time or x.resource.tag or x.resource["last-modified"] or is_file(x) and x.resource.status in (404, 410)
-    return has_lifetime or is_useful and personal_headers(x) <= set(x.resource["vary"].lower().split(", "))
+    return has_lifetime or is_useful
 
 
 def is_personal_range(x):

@@ -46,7 +46,7 @@ internal sealed class ContractFeature(ActorsBuilder declared, IHostApplicationLi
 
     private string Program => DeclaredNames.ProgramOf(hostName, _parts.Plan.Kind, _parts.System.Settings.Config);
 
-    public override string? WhyShutOut(HostParts parts) => _refusal ?? (Gate.IsOpen ? null : ContractGate.WhyClosed);
+    public override string? WhyShutOut(HostParts parts) => _refusal ?? (Gate.IsOpen ? null : Gate.WhyWaits);
 
     /// <summary>False while a thin client has not compared its contracts with all that a node has recorded.</summary>
     /// <param name="recordedAt">The node's <see cref="RecordedAt"/>.</param>

@@ -20,7 +20,7 @@ internal sealed class ContractGate
     /// <summary>Why the gate will never open; usually null. Requests that wait for it then fail with this line.</summary>
     public string? Refusal { get; set; }
 
-    /// <summary>What a request says when it has waited for the gate in vain.</summary>
+    /// <summary>What the health check and failed requests say while the gate is closed.</summary>
     public string WhyWaits { get; set; } = WhyClosed;
 
     public Task Opened => _opened.Task;

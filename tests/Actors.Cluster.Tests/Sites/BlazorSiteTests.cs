@@ -50,7 +50,7 @@ public sealed class BlazorSiteTests(ITestOutputHelper output, BlazorSiteTests.Ap
                 await viewer.CountsAsync(origin, to: 1);
                 Assert.Equal(Enumerable.Repeat(200, 6), viewer.Handshakes);
                 Assert.Contains(await viewer.Page.Context.CookiesAsync(), cookie => cookie is { Name: Cookie, Secure: true });
-                await Expect(viewer.Page.Locator("#cookies")).ToContainTextAsync("Antiforgery");
+                await Expect(viewer.Page.Locator("#cookies")).ToContainTextAsync("theme=dark");
                 await Expect(viewer.Page.Locator("#cookies")).Not.ToContainTextAsync(Cookie);
             }
 
@@ -78,7 +78,10 @@ public sealed class BlazorSiteTests(ITestOutputHelper output, BlazorSiteTests.Ap
             @inject IConfiguration Settings
             <p id="rendered">@Settings["Origin"]</p>
             <p id="cookies">@Context.Request.Headers.Cookie.ToString()</p>
-            @code { [CascadingParameter] HttpContext Context { get; set; } = null!; }
+            @code {
+                [CascadingParameter] HttpContext Context { get; set; } = null!;
+                protected override void OnInitialized() => Context.Response.Cookies.Append("theme", "dark");
+            }
             """;
 
         private readonly Scratch _folder = new();

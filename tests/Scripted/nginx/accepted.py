@@ -242,6 +242,13 @@ def no_cache_after_a_write(d, x):
 
 
 @accept("fetches")
+def head_after_a_write(d, x):
+    """After a write, also a failed one, an edge of a CDN asks no other edge for a HEAD."""
+    writes = [e for e in x.earlier if e.request.method not in ("GET", "HEAD") and e.edge.fetches]
+    return x.is_cdn and (d.edge, d.nginx) == (1, 0) and x.request.method == "HEAD" and bool(writes)
+
+
+@accept("fetches")
 def reloads_at_a_single_edge(d, x):
     """A single edge obeys reloads by default."""
     return (d.edge, d.nginx) == (1, 0) and not x.is_cdn and x.request["cache-control"]

@@ -6,6 +6,7 @@ import tarfile
 import tempfile
 import unittest
 from pathlib import Path
+from urllib.error import HTTPError
 
 from systems import LINUX, OTHER_SYSTEM, ROOT, System, main, published, request, until
 
@@ -111,7 +112,9 @@ class OnWindows(unittest.TestCase):
             for option, names in {"--group": ["default", "ledger", "made"], "--keyspace": ["orders", "words"]}.items():
                 for name in names:
                     self.assertEqual(expected[name], WINDOWS.actors("scan", option, name))
-            self.assertEqual("/kept of make", request("/kept", port=25490, Host="www.shop.test"))  # from its disk: no origin runs
+            # The edge has its settings. It asks the stopped origin, because its old copy lacks "public".
+            for path, status in {"/private/report": "403", "/kept": "502"}.items():
+                self.assertRaisesRegex(HTTPError, status, request, path, port=25490, Host="www.shop.test")
 
     def test_each_edge_of_the_example_network_serves(self):
         with WINDOWS.up("--config", "config/cdn.conf"):

@@ -60,7 +60,7 @@ internal sealed class CallGuard(RunningCalls calls, Applier applier, Type machin
         if (applier.Strikes.VictimsOf(mark.Item, timestamp) is { } nodes)
             return new BlamedException($"it has killed or hung {nodes} in the state machine {machine.Name}: deploy corrected code");
         if (calls.WasFatal(mark))
-            return new NotNowException("it was running when the leader's last process ended, and may have caused that");
+            return new NotNowException("this call was running when the leader's last process ended, and may have caused that");
         return null;
     }
 }

@@ -33,8 +33,6 @@ internal sealed partial class ShardMachine(
 
     public bool RunsOnce => Inner is IMayRunOnce { RunsOnce: true };
 
-    public bool MayCallApplication(ReadOnlySpan<byte> command) => command is [ShardRequest.InSpace, ..];
-
     public bool IsSingleCall(ReadOnlySpan<byte> command) =>
         Inner is IMayRunOnce inner && TrySplit(command, out _, out var request) && inner.IsSingleCall(request);
 

@@ -112,6 +112,25 @@ public sealed class RunOnceTests : DeskStory
         }
     }
 
+    [Fact, Gate]
+    public void A_new_group_runs_its_first_command_once_whenever_a_node_is_cut_off()
+    {
+        for (var cut = 0; cut < 60; cut++)
+        {
+            _runs = 0;
+            using var nodes = new SimulatedNodes(seed: cut, Protocol.PrimaryBackup, _ => new Desk(Numbered));
+            var first = new TypedGroup<string, string>(nodes.Client(SimulatedNodes.Names[0])).SubmitAsync("x");
+            nodes.Simulation.RunFor(TimeSpan.FromMilliseconds(20 * cut));
+            var isolation = nodes.Simulation.Network.Isolate(SimulatedNodes.Names[2]);
+            nodes.Simulation.RunFor(TimeSpan.FromSeconds(2));
+            isolation.End();
+
+            nodes.Await(first);
+            nodes.Simulation.RunFor(TimeSpan.FromSeconds(2));
+            Assert.Equal(1, _runs);
+        }
+    }
+
     [Theory, Gate]
     [InlineData(typeof(ArithmeticException))]
     [InlineData(typeof(OutOfMemoryException))]

@@ -55,6 +55,10 @@ internal abstract partial class Replica
         if (isSettled || HasPendingTerms || IsClosed)
             return;
         var known = view is null ? KnownLevels.First : LevelOfAll(view, followers);
+
+        // First terms without the switch let the class run on every replica. Only a node that has not opted in may cause that.
+        if (awaitsSwitch && _applier.Terms is null && known.Group == GroupLevel.First)
+            return;
         var terms = wanted with
         {
             Level = Math.Max(_applier.Level, Math.Max(known.Group, _baseLevels.Group)),

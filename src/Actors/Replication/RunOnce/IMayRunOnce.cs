@@ -5,9 +5,6 @@ internal interface IMayRunOnce
 {
     bool RunsOnce { get; }
 
-    /// <summary>False for a command of the library, such as a step of a split.</summary>
-    bool MayCallApplication(ReadOnlySpan<byte> command) => true;
-
     /// <summary>True for a command that is one call of the application, and nothing else.</summary>
     bool IsSingleCall(ReadOnlySpan<byte> command) => false;
 }

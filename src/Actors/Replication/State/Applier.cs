@@ -290,9 +290,6 @@ internal sealed class Applier
         }
     }
 
-    public bool MayCallApplication(in Request request) =>
-        request.Kind is RequestKind.Command && _machine is IMayRunOnce machine && machine.MayCallApplication(request.Payload.Span);
-
     /// <summary>Applies the next entry.</summary>
     /// <param name="recorder">Given to a fork, for an entry that has no record yet.</param>
     public Applied Apply(in LogEntry entry, CallRecorder? recorder = null)

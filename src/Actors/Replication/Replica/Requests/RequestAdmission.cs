@@ -51,7 +51,7 @@ internal sealed class RequestAdmission(
             return Refuse(m, request, Outcome.Overloaded, overloaded);
         if (!protocol.MayOrder)
             return protocol.WhyNotOrdered.Length == 0 ? Drop : Refuse(m, request, Outcome.Unavailable, protocol.WhyNotOrdered);
-        if (protocol.LacksTerms && _applier.MayCallApplication(request))
+        if (protocol.LacksTerms && request.Kind is not RequestKind.Register)
             return Answer(m, request, LookAhead.NotBegun);
         return DecideBySpace(m, request, out var limit) ?? (DecideByClocks(m, request) with { Limit = limit });
     }

@@ -20,7 +20,7 @@ namespace Actors.Wire;
 /// </remarks>
 internal static class AkkaInternals
 {
-    public const string TestedVersions = "1.5.75";
+    public const string TestedVersions = "1.5.77";
 
     private const string Core = "Akka";
     private const string Remote = "Akka.Remote";

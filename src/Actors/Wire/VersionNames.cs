@@ -8,7 +8,7 @@ internal static class VersionNames
     /// <summary>Such as <c>Actors 0.3.0</c>.</summary>
     public static string Own { get; } = $"Actors {Of(typeof(VersionNames))}";
 
-    /// <summary>Such as <c>Akka 1.5.75</c>.</summary>
+    /// <summary>Such as <c>Akka 1.5.77</c>.</summary>
     public static string OfAkka { get; } = $"Akka {Of(typeof(ActorSystem))}";
 
     private static string? Of(Type type) => type.Assembly.GetName().Version?.ToString(3);

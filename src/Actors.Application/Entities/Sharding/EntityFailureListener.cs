@@ -40,7 +40,7 @@ internal sealed class EntityFailureListener : MinimalActorRef
         var publisher = InternalCurrentActorCellKeeper.Current;
         switch (message)
         {
-            case Error when publisher?.CurrentMessage is Failed failed && IsEntity(failed.Child):
+            case Error when SupervisedFailureIn(publisher) is { } failed:
                 OnSupervision(failed);
                 break;
             case Error { Cause: { } cause } when IsEntity(publisher?.Self):
@@ -71,6 +71,9 @@ internal sealed class EntityFailureListener : MinimalActorRef
         if (queue?.Actor is Eventsourced { IsRecovering: true })
             queue.Failures.OfStart(EntityFailure.OfStart(cause));
     }
+
+    private Failed? SupervisedFailureIn(ActorCell? supervisor) =>
+        supervisor?.CurrentMessage is Failed failed && IsEntity(failed.Child) ? failed : null;
 
     private bool IsEntity(IActorRef? actor) => actor is LocalActorRef && _region.Equals(actor.Path.Parent?.Parent);
 

@@ -14,9 +14,7 @@ internal sealed class SimDispatcher : MessageDispatcher
     {
         _world = world;
         Id = configurator.Config.GetString("id");
-        // Process one message per run. Throughput = 1 alone would process two. A deadline of 0, which has always passed, stops after the first.
         Throughput = 1;
-        ThroughputDeadlineTime = 0;
     }
 
     public override void Dispatch(ActorCell cell, Envelope envelope)

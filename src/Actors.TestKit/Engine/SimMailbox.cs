@@ -38,9 +38,11 @@ internal sealed class SimMessageQueue(World world) : IMessageQueue, IUnboundedDe
         Count++;
     }
 
+    // A step has one message. Akka would take two, although the dispatcher's throughput is 1.
     public bool TryDequeue(out Envelope envelope)
     {
-        if (!TryTake(out envelope))
+        envelope = default;
+        if (world.HasStepItsMessage || !TryTake(out envelope))
             return false;
         world.Received(envelope.Message, envelope.Sender);
         return true;

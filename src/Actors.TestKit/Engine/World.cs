@@ -47,6 +47,8 @@ internal sealed class World
     /// <summary>The actor of the present step. Null between steps.</summary>
     public SimActor? Running => _running;
 
+    public bool HasStepItsMessage => _running is not null && _received;
+
     /// <summary>The largest number of messages that have waited for one actor.</summary>
     public int LongestMailbox { get; set; }
 

@@ -94,9 +94,14 @@ internal sealed class Releases(SimulatedCluster cluster, Witness witness)
         _random.Shuffle(nodes);
         var areTogether = _random.Next(3) == 0;
         var changed = areTogether ? nodes : nodes[.._random.Next(1, nodes.Length + 1)];
-        await RollAsync(changed, _random.Next(2) == 0 ? Declare<ExtendedLine> : Declare<RenamedLine>, areTogether);
+        var addsMember = _random.Next(2) == 0;
+        await RollAsync(changed, addsMember ? Declare<ExtendedLine> : Declare<RenamedLine>, areTogether);
         await Task.Delay(_random.Next(6_000));
         await RollAsync(changed, Declare<FirstLine>, areTogether);
+
+        // After that rollback, all work that meets the added member waits until its release returns.
+        if (addsMember)
+            await RollAsync(nodes, Declare<ExtendedLine>, areTogether);
     }
 
     /// <summary>A misread line would show as a number that has changed.</summary>

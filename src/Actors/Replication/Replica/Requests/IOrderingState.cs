@@ -15,7 +15,7 @@ internal interface IOrderingState
     /// <summary>True while a terms entry of this leader is not applied. It may raise the feature level.</summary>
     bool HasPendingTerms { get; }
 
-    /// <summary>True while a new group whose class runs once has no terms. It has no levels either, so it only opens sessions.</summary>
+    /// <summary>True in a new group that runs once, until its first terms. Meanwhile the leader only opens sessions.</summary>
     bool LacksTerms { get; }
 
     /// <summary>The timestamp that an entry would get now.</summary>
